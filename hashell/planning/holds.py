@@ -28,7 +28,9 @@ class Hold(msgspec.Struct, frozen=True):
     def text(self) -> str:
         """What is wrong, and what has to be done before the command."""
         text = f"{self.clone} is held on {self.node}, which was lost as the primary and needs a new copy of the data"
-        return text + ". First replace its data by hand" * self.is_copied_by_hand
+        if self.is_copied_by_hand:
+            text += ". First replace its data by hand"
+        return text
 
 
 def is_postgresql(cib: Cib, primitive: str) -> bool:

@@ -55,7 +55,9 @@ class Missing(msgspec.Struct, frozen=True):
     @property
     def advice(self) -> str:
         """What to do."""
-        return self.remedy + f", then run resource cleanup {self.resources[0]} {self.node}" * self.has_failed
+        if self.has_failed:
+            return f"{self.remedy}, then run resource cleanup {self.resources[0]} {self.node}"
+        return self.remedy
 
     @property
     def is_uncallable(self) -> bool:

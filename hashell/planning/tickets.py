@@ -78,10 +78,17 @@ def _line(name: str, state: TicketState, resources: list[str]) -> TicketLine:
         is_of_booth={"owner", "term"} <= state.attributes.keys(),
         lapse="" if state.is_granted else state.lapse,
         granted_ms=_time_ms(state, "last-granted"),
-        ends_ms=(state.ends_ms or 0) if state.is_granted else _time_ms(state, "expires") * (state.lapse == EXPIRED),
+        ends_ms=_ends_ms(state),
         resources=tuple(dict.fromkeys(resources)),
     )
     return msgspec.structs.replace(line, told=_in_words(line), advice=_advice(line))
+
+
+def _ends_ms(state: TicketState) -> int:
+    """When the grant ends, or when it has expired; otherwise 0."""
+    if state.is_granted:
+        return state.ends_ms or 0
+    return _time_ms(state, "expires") if state.lapse == EXPIRED else 0
 
 
 def _time_ms(state: TicketState, attribute: str) -> int:

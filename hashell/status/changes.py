@@ -183,8 +183,9 @@ def _places(report: StatusReport, before: Places) -> Places:
     places: Places = {}
     for one in report.instances:
         was = before.get(one.resource, {})
-        for node in one.nodes if one.role in _RUNS else ():
-            places.setdefault(one.resource, {})[node] = one.role
+        if one.role in _RUNS:
+            for node in one.nodes:
+                places.setdefault(one.resource, {})[node] = one.role
         for busy in was.keys() & set(one.busy_on):
             places.setdefault(one.resource, {}).setdefault(busy, was[busy])
     return places

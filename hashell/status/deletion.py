@@ -24,7 +24,7 @@ def crmsh_cascades(session: Session, names: Collection[str]) -> bool:
 
 
 def agree_on_cascade(session: Session, names: Collection[str]) -> bool:
-    """The locations of a stopped primitive go with it. Anything else may start or move others, so it needs a person."""
+    """May the deletion include what refers to these objects? Yes for locations of a stopped primitive; else ask."""
     cib = session.cib()
     users = {one.id: one for name in names for one in referrers(cib, name) if one.id not in names}
     if not users or not crmsh_cascades(session, names):

@@ -26,7 +26,9 @@ def unmet_roles(session: Session) -> Iterator[str]:
             if not waiting_in(session.applied_view()).to_be_promoted.isdisjoint(members_of(cib, clone)):
                 continue
             yield f"{clone} has no promoted instance: {_why_none(session, clone)}; see resource why {clone}"
-    for move in moves if session.options.wait else ():
+    if not session.options.wait:
+        return
+    for move in moves:
         name, node = str(move.resource), node_of(move)
         promoted = active_nodes(session, name, Role.PROMOTED)
         if move.role is not None and promoted and (node in promoted) is is_ban(move):

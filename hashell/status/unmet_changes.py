@@ -146,7 +146,9 @@ def _doubts(session: Session) -> dict[str, str]:
     }
     online = {one.node for one in view.nodes if one.online}
     stopped = with_members(view.cib, [one.resource for one in goals if one.want is Want.STOPPED and not one.is_implied])
-    for one in instances(session, stopped) if stopped else ():
+    if not stopped:
+        return found
+    for one in instances(session, stopped):
         if nodes := sorted(online.intersection(one.may_run_on)):
             found[f"It is not known whether {one.resource} runs on {listed(nodes)}: see status"] = one.resource
     return found

@@ -90,9 +90,10 @@ def _in_full(findings: Sequence[Finding], theme: Theme) -> Iterator[str]:
     told: set[str] = set()
     for one in findings:
         yield from _lines(one, replace(one, summary=None).brief, theme)
-        for words in one.brief.words if one.resource and one.fault not in told else ():
-            if words not in one.text:
-                yield from paragraph(theme, one_line(words), indent=INDENT)
+        if one.resource and one.fault not in told:
+            for words in one.brief.words:
+                if words not in one.text:
+                    yield from paragraph(theme, one_line(words), indent=INDENT)
         told.add(one.fault)
 
 

@@ -82,7 +82,10 @@ class Spinner:
     def _eraser(self) -> str:
         """What erases the lines. If the user has pressed Enter since, its echo has moved the cursor down by one."""
         before, self._unread = self._unread, _unread(self._stream)
-        return ERASE + UP_AND_ERASE * (self._drawn - 1 + (self._unread > before) if self._drawn else 0)
+        if not self._drawn:
+            return ERASE
+        lines_up = self._drawn if self._unread > before else self._drawn - 1
+        return ERASE + UP_AND_ERASE * lines_up
 
     def _turn(self) -> None:
         if self._ended.wait(DELAY_S):

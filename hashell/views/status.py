@@ -127,18 +127,30 @@ def _details(report: StatusReport, theme: Theme) -> Iterator[tuple[str, list[lis
 
 def ticket_cells(one: TicketLine) -> list[Cell]:
     """The row of a ticket: its name, its state, and what else is known."""
-    ends, granted = local_time(one.ends_ms), local_time(one.granted_ms)
-    if one.is_granted:
-        notes = [granted and f"since {granted}", ends and f"until {ends} unless renewed"]
-    else:
-        lapses = {EXPIRED: f"expired {ends}".strip(), REBOOTED: "void since the site has rebooted"}
-        notes = [lapses.get(one.lapse, one.lapse), "in standby" * one.is_standby]
-    notes += ["managed by booth" * one.is_of_booth, f"for {', '.join(one.resources)}" if one.resources else ""]
     return [
         Cell(one_line(one.ticket), Style.NAME),
         Cell(one.state, ticket_style(one)),
-        Cell(one_line("; ".join(filter(None, notes))), Style.DIM),
+        Cell(one_line("; ".join(_ticket_notes(one))), Style.DIM),
     ]
+
+
+def _ticket_notes(one: TicketLine) -> Iterator[str]:
+    ends, granted = local_time(one.ends_ms), local_time(one.granted_ms)
+    if one.is_granted:
+        if granted:
+            yield f"since {granted}"
+        if ends:
+            yield f"until {ends} unless renewed"
+    else:
+        if one.lapse:
+            lapses = {EXPIRED: f"expired {ends}".strip(), REBOOTED: "void since the site has rebooted"}
+            yield lapses.get(one.lapse, one.lapse)
+        if one.is_standby:
+            yield "in standby"
+    if one.is_of_booth:
+        yield "managed by booth"
+    if one.resources:
+        yield f"for {', '.join(one.resources)}"
 
 
 def ticket_style(one: TicketLine) -> Style:
@@ -171,9 +183,12 @@ def head_lines(report: StatusReport, theme: Theme, *, has_version: bool = True) 
         if report.source
         else (clean(status.cluster) or "cluster", Style.HEADING),
         (f"quorum ({quorum.reason})", Style.GOOD) if quorum.has_quorum else (f"NO QUORUM ({quorum.reason})", Style.BAD),
-        *([(f"DC {status.dc}", Style.PLAIN)] if status.dc else [("no DC", Style.BAD)] if status.cluster else []),
-        (_activity(report), Style.DIM if status.phase in ("idle", "following") else Style.WARN),
     ]
+    if status.dc:
+        parts.append((f"DC {status.dc}", Style.PLAIN))
+    elif status.cluster:
+        parts.append(("no DC", Style.BAD))
+    parts.append((_activity(report), Style.DIM if status.phase in ("idle", "following") else Style.WARN))
     if has_version and (status.epoch != NO_EPOCH or (status.node and status.version != NO_VERSION)):
         parts.append((f"version {status.version}", Style.DIM))
     separator = f" {theme.mark('dot')} "

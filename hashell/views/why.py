@@ -21,7 +21,9 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     """What is wrong, the reason for its place in one sentence, its parts, and the scores."""
     found = why.explanation
     lines = [line for one in why.findings for line in render_findings([one], theme)]
-    lines += [""] * bool(lines) + paragraph(theme, one_line(f"{found.resource} {found.summary}"))
+    if lines:
+        lines.append("")
+    lines += paragraph(theme, one_line(f"{found.resource} {found.summary}"))
     for text in hindrance_sentences(why):
         lines += paragraph(theme, one_line(text))
     if found.parts:

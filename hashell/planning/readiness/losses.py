@@ -40,9 +40,10 @@ def parts_of(cluster: Cluster) -> Iterator[Part]:
         yield from (
             Part(LossKind.LINK, one.address, _link) for at, one in enumerate(setup.links) if links.is_working(at)
         )
-    for device in configured_devices(cluster.view.cib) if cluster.has_fencing else ():
-        if not device.is_stopped and device.id not in cluster.broken:
-            yield Part(LossKind.DEVICE, device.id, _device)
+    if cluster.has_fencing:
+        for device in configured_devices(cluster.view.cib):
+            if not device.is_stopped and device.id not in cluster.broken:
+                yield Part(LossKind.DEVICE, device.id, _device)
     yield from (Part(LossKind.DISK, name, _sbd_disk) for name in cluster.disks.names)
 
 
@@ -115,10 +116,12 @@ def _device(cluster: Cluster, name: str) -> Loss:
 
 def _with_unfenceable(loss: Loss, before: Cluster, after: Cluster, *broken: str) -> Loss:
     """Name the nodes that can be fenced now, but not after this loss."""
+    if len(before.nodes) <= 1 or not before.has_fencing:
+        return loss
     present = before.voters.present
     bare = [
         node
-        for node in (before.nodes if len(before.nodes) > 1 and before.has_fencing else ())
+        for node in before.nodes
         if after.cover(node, present - {node}, broken).means is Means.NONE
         and before.cover(node, present - {node}).means is not Means.NONE
     ]
@@ -139,7 +142,9 @@ def _sbd_disk(cluster: Cluster, name: str) -> Loss:
         loss = replace(loss, survival=Survival.FAILS)
         text = "sbd resets all nodes"
     else:
-        text = f"sbd resets {listed(reset)}" + f", and {loss.text}" * bool(loss.text)
+        text = f"sbd resets {listed(reset)}"
+        if loss.text:
+            text += f", and {loss.text}"
     fates = (
         replace(one, why=text, advice=advice) if one.why and one.why == loss.text else one for one in loss.services
     )

@@ -19,15 +19,18 @@ from hashelld.wire.client import StatusIs
 
 
 def with_networks(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:
-    """An address that is on a node that is cut off, or would go there, serves nobody."""
+    """Add notes on networks. The cluster is not ready if an address is on a cut-off node, or would go there."""
     after = (place for loss in found.losses for fate in loss.services for place in fate.placement)
     places = {(without_number(name), node) for name, node, _role in (*found.placement, *after)}
     notes, needed = [], []
     for node in view.nodes:
-        for one in cut_off_from(node.status.attributes) if node.online else ():
+        if not node.online:
+            continue
+        for one in cut_off_from(node.status.attributes):
             text = f"{node.node} is cut off from the network of {some(one.resources)}"
             notes.append(f"{text}: {one.why}")
-            needed += [text] * any((name, node.node) in places for name in one.resources)
+            if any((name, node.node) in places for name in one.resources):
+                needed.append(text)
     found = replace(found, notes=(*notes, *found.notes, *list(_unwatched(view, status))[:NAMES_MAX]))
     if found.is_ready and needed:
         return replace(found, is_ready=False, has_fault=True, summary=needed[0])

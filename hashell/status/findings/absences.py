@@ -64,7 +64,7 @@ def of_quorum(facts: Facts, finding: Finding, absent: Sequence[Finding]) -> Summ
     """For a lost quorum, with the findings about the voters that are missing."""
     unclean = [one.node for one in absent if one.kind == "unclean"]
     since = _since(facts, [one.node for one in absent])
-    text = f"no quorum{', so its services are stopped' * has_stopped(facts)}"
+    text = "no quorum, so its services are stopped" if has_stopped(facts) else "no quorum"
     states = [one.text for one in absent if one.kind != "unclean"]
     if unclean:
         states.insert(0, f"{some(unclean)} {by_count(len(unclean), 'is', 'are')} lost, and may still run resources")

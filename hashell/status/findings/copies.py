@@ -27,7 +27,7 @@ def stale(facts: Facts) -> Iterator[Finding]:
 
 
 def without_settling(facts: Facts, found: list[Finding]) -> list[Finding]:
-    """A clone has no successor for a moment after each start and switchover. That is no alarm."""
+    """Drop EXPOSED for clones whose standbys are still connecting."""
     if all(one.kind != "unprotected" for one in found) or not facts.cib.derived(promotable_primitives):
         return found
     from hashell.planning.stale_copies import settling

@@ -21,6 +21,7 @@ from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 
 _ABSENT: Final = frozenset({"offline", "pending", "arbiter lost"})
 _UNHEARD: Final = "check that its daemon is running and the cluster's port is open for UDP and TCP"
+_ARBITER_UNHEARD: Final = f"{_UNHEARD}. If it is gone for good: cluster quorum set arbiter NODE|off"
 
 
 def absent(facts: Facts) -> Iterator[Finding]:
@@ -111,9 +112,7 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     is_pacemaker = facts.view.is_of_pacemaker
     start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
 
-    unheard = _UNHEARD + ". If it is gone for good: cluster quorum set arbiter NODE|off" * (
-        node.state == "arbiter lost"
-    )
+    unheard = _ARBITER_UNHEARD if node.state == "arbiter lost" else _UNHEARD
 
     def found(label: str, text: str, command: str = start, advice: str = unheard) -> Finding:
         advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice
@@ -158,7 +157,9 @@ def resting(facts: Facts) -> Iterator[Finding]:
 def links(facts: Facts) -> Iterator[Finding]:
     """Links whose address the answering node lacks, or over which a node is not heard that is heard over another."""
     status = facts.status
-    for link in () if status.setup is None else status.setup.links:
+    if status.setup is None:
+        return
+    for link in status.setup.links:
         if link.is_missing:
             text = f"{status.node} does not have its address {link.address}, so it cannot use that link"
             advice = "add the address to the machine again, or change it with cluster reconfigure"

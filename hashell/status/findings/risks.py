@@ -35,9 +35,9 @@ _LOCAL: Final = frozenset({"broken_clients", "malformed_requests", "refused_user
 
 def secrets(facts: Facts) -> Iterator[Finding]:
     """Secrets whose files cannot be used on this machine, unless its daemon tells that to all nodes."""
-    if facts.status.node in facts.status.checks:
+    if facts.status.node in facts.status.checks or facts.secret_flaw is None:
         return
-    for one, why in () if facts.secret_flaw is None else flaws(facts.cib, facts.secret_flaw):
+    for one, why in flaws(facts.cib, facts.secret_flaw):
         text = f"the secret of {one.object}'s {one.parameter} cannot be used on this machine: {why}"
         advice = "create the file on every node (one line, mode 0600): the agent fails without it"
         yield Finding(WARNING, "secret", "SECRET", text, one.object, advice=advice)

@@ -88,8 +88,12 @@ def arbiters(facts: Facts) -> Iterator[Finding]:
 def links(facts: Facts) -> Iterator[Finding]:
     """Faults of a link that the answering node does not notice itself."""
     status, checks = facts.status, facts.status.online_checks
-    for at, link in enumerate(() if status.setup is None else status.setup.links):
-        told = {*link.silent, *([status.node] if link.is_missing else [])}
+    if status.setup is None:
+        return
+    for at, link in enumerate(status.setup.links):
+        told = set(link.silent)
+        if link.is_missing:
+            told.add(status.node)
         for node, check in checks.items():
             is_news = node not in (status.node, *told) and at < len(check.silent)
             if is_news and (silent := [peer for peer in check.silent[at] if peer not in told]):
@@ -113,7 +117,9 @@ def closed_ports(facts: Facts) -> Iterator[Finding]:
 def cut_off(facts: Facts) -> Iterator[Finding]:
     """Nodes that are cut off from the network of an address. It is critical if the address is still there."""
     for node in facts.view.nodes:
-        for one in cut_off_from(node.status.attributes) if node.online else ():
+        if not node.online:
+            continue
+        for one in cut_off_from(node.status.attributes):
             here = _running_on(facts, one.resources, node.node)
             names = here or one.resources
             text = f"{node.node} is cut off from the network of {some(names)}: {one.why}"

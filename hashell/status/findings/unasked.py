@@ -24,8 +24,10 @@ _EFFECTS: Final = {
 def unasked(facts: Facts) -> Iterator[Finding]:
     """One for each resource and node."""
     for view in facts.status.nodes:
+        if not view.online:
+            continue
         marks = {without_number(one.resource): one for one in view.status.operations if one.operation in MARKS}
-        for name, mark in marks.items() if view.online else ():
+        for name, mark in marks.items():
             effect, found = _EFFECTS[mark.operation].format(node=view.node), _found_on(facts, name, view.node)
             if mark.operation == UNANSWERED and found:
                 effect = f"runs on {listed(found)}, and may also run on {view.node}"

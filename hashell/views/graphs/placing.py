@@ -193,7 +193,9 @@ class _Layout:
                 self._y[end] = top + (row + 0.5) * ROW
         bottom = top + rows * ROW
         for at, inner in enumerate(_inside(shape)):
-            bottom = self._put(inner, bottom + ROW * bool(at)) + ROW
+            if at:
+                bottom += ROW
+            bottom = self._put(inner, bottom) + ROW
         self._boxes[shape.id] = Box(
             id=shape.id, lines=lines, x=0, y=top, width=0, height=bottom - top, is_frame=isinstance(shape, Frame)
         )
@@ -233,7 +235,8 @@ class _Layout:
 
     def _point(self, end: _End) -> Point:
         box = self._boxes[end.box]
-        return box.x + box.width * end.is_right, self._y[end]
+        x = box.x + box.width if end.is_right else box.x
+        return x, self._y[end]
 
 
 def _inside(shape: Frame | Spot) -> tuple[Frame | Spot, ...]:
