@@ -104,7 +104,10 @@ def _member_lines(members: Iterable[Member], width: int) -> str:
     lines = [f" {'Member Name':<{size}.{size}}{'ID':<4} Status", f" {'------ ----':<{size}.{size}}{'----':<4} ------"]
     for one in members:
         state = "Online" if one.is_online else "Offline"
-        state += f"{', Local' * one.is_local}{', rgmanager' * one.runs_services}"
+        if one.is_local:
+            state += ", Local"
+        if one.runs_services:
+            state += ", rgmanager"
         lines.append(f" {one.name:<{size}.{size}} {one.number:4} {state}")
     return "".join(f"{line}\n" for line in lines)
 

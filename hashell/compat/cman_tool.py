@@ -89,7 +89,7 @@ def _status(session: Session) -> Iterator[str]:
     yield f"Node votes: {quorum.voters.get(status.node, int(status.node not in quorum.remotes))}"
     yield f"Quorum: {votes_needed(status)} {' ' if quorum.has_quorum else 'Activity blocked'}"
     yield "Active subsystems: 1"
-    yield f"Flags:{' 2node' * quorum.two_node} "
+    yield "Flags: 2node " if quorum.two_node else "Flags: "
     yield "Ports Bound: 0  "
     if own is not None:
         yield f"Node name: {own.name}"

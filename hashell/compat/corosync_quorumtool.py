@@ -52,7 +52,11 @@ def answer(session: Session, options: Options) -> Answer:
 def _votes(session: Session) -> Iterator[str]:
     status, nodes = session.status(), full_members(session)
     quorum, own = status.quorum, next((one.number for one in nodes if one.is_local), 0)
-    flags = f"{'2Node ' * quorum.two_node}{'Quorate ' * quorum.has_quorum}"
+    flags = ""
+    if quorum.two_node:
+        flags += "2Node "
+    if quorum.has_quorum:
+        flags += "Quorate "
     yield from ("Quorum information", "------------------")
     yield f"Date:             {ctime(status.wall_ms / 1000)}"
     yield "Quorum provider:  hashelld"
@@ -88,4 +92,6 @@ def _members(session: Session, options: Options) -> Iterator[str]:
             if "addresses" in options or "all" in options
             else one.name
         )
-        yield f"{number} {voters.get(one.name, 0):10} {'        NR ' * is_parsable}{name}{' (local)' * one.is_local}"
+        qdevice = "        NR " if is_parsable else ""
+        local = " (local)" if one.is_local else ""
+        yield f"{number} {voters.get(one.name, 0):10} {qdevice}{name}{local}"

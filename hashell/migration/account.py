@@ -100,7 +100,9 @@ class Entry:
     def _mark(self, fate: Fate, reason: str, *, whole: bool = False) -> None:
         if _RANKS[fate] > _RANKS[self.fate]:
             self.fate, self.reason = fate, reason
-        for entry in self.walk() if whole else ():
+        if not whole:
+            return
+        for entry in self.walk():
             if entry.fate is Fate.UNREAD:
                 entry.fate, entry.reason = fate, reason
 

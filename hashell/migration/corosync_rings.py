@@ -29,9 +29,10 @@ def paths_of(top: Section, nodes: Mapping[str, Section]) -> list[OldPath]:
     for at, interface in enumerate(interfaces):
         numbers = (interface.number("ringnumber"), interface.number("linknumber"), at)
         ring = next(number for number in numbers if number is not None)
-        for member in () if top.all("nodelist", "node") else interface.all("member"):
-            name = next((name for name, section in nodes.items() if section is member), "")
-            rings.setdefault(ring, []).extend(_written(member, MEMBER, name))
+        if not top.all("nodelist", "node"):
+            for member in interface.all("member"):
+                name = next((name for name, section in nodes.items() if section is member), "")
+                rings.setdefault(ring, []).extend(_written(member, MEMBER, name))
         if is_address(interface.get(_NETWORK)) and not rings.get(ring):
             bound[ring] = interface
         else:

@@ -80,7 +80,9 @@ def answer(_cluster: Cluster, options: Options) -> Answer:
     has_names = "name" in options
     if not options.arguments:
         rows = sorted(known.items())
-        return Answer("".join(f"{code:5}: {f'{name:<27} ' * has_names}{text}\n" for code, (name, text) in rows))
+        if has_names:
+            return Answer("".join(f"{code:5}: {name:<27} {text}\n" for code, (name, text) in rows))
+        return Answer("".join(f"{code:5}: {text}\n" for code, (_name, text) in rows))
     lines = []
     for word in options.arguments:
         if not is_number(word.removeprefix("-")):

@@ -94,7 +94,9 @@ def _told(before: Cib, after: Cib, edits: tuple[Edit, ...]) -> Iterator[str]:
 def is_acceptable(scope: Scope, words: tuple[str, ...], word: str) -> bool:
     """False if the word, after these, has to name a resource or node, and does not. `regexp%` begins a pattern."""
     row, rest = _row_of((*words, word))
-    slots = {slot for slot in (next_slots(row.arguments, rest[:-1]) if rest else ()) if takes(slot, word)}
+    if not rest:
+        return True
+    slots = {slot for slot in next_slots(row.arguments, rest[:-1]) if takes(slot, word)}
     if slots == {"RESOURCE"} and "%" not in word:
         return scope.cib().find(word) in scope.cib().resources
     if slots == {"NODE[=SCORE]"}:

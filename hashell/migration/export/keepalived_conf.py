@@ -303,9 +303,11 @@ def _link_of(one: Instance, origin: Origin) -> int | None:
 
 
 def _name_unused_links(origin: Origin, instances: list[Instance], messages: Messages) -> None:
+    if not instances:
+        return
     used = {_link_of(one, origin) for one in instances}
     interfaces = {one.interface for one in instances}
-    for link, address in enumerate(origin.nodes[0].addresses if instances else ()):
+    for link, address in enumerate(origin.nodes[0].addresses):
         if link not in used and origin.interface_of(link) not in interfaces:
             text = f"the link of {address} is left out: VRRP speaks only on the interfaces of its instances"
             messages.notice(origin.file.at("nodes.addresses"), text)

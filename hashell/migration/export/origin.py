@@ -54,7 +54,9 @@ class OwnFile:
         lines = Lines(text)
         for table, found in tables_in(text).items():
             for at, one in enumerate(found if isinstance(found, list) else [found]):
-                for key in one if isinstance(one, dict) else ():
+                if not isinstance(one, dict):
+                    continue
+                for key in one:
                     self._keys.setdefault(f"{table}.{key}", lines.find(table, at, key))
 
     def at(self, key: str) -> str:

@@ -178,7 +178,9 @@ def _is_place(location: Location, resource: str) -> bool:
 def name_details(service: Service, without: Mapping[str, str], messages: Messages) -> None:
     """Name meta attributes that change what a service does. `without` has texts for some; an empty one says nothing."""
     for owner in service.objects:
-        for each in owner.meta if isinstance(owner, Group | Primitive) else ():
+        if not isinstance(owner, Group | Primitive):
+            continue
+        for each in owner.meta:
             for pair in each.pairs:
                 text = "" if pair.name == STICKINESS else without.get(pair.name, "there is no counterpart")
                 if text:

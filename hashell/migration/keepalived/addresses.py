@@ -52,8 +52,10 @@ def interfaces_below(top: Statement) -> dict[str, str]:
     found: dict[str, str] = {}
     for block in top.all("vrrp_instance"):
         values = {line.key: line.value for line in block.inner}
+        if not values.get("interface"):
+            continue
         usual = f"{prefixes[-1] if prefixes else 'vrrp'}.{values.get('virtual_router_id')}"
-        for line in block.all("use_vmac", "use_ipvlan") if values.get("interface") else ():
+        for line in block.all("use_vmac", "use_ipvlan"):
             found[line.value if line.value and ":" not in line.value else usual] = values["interface"]
     return found
 

@@ -54,7 +54,9 @@ class _Files:
 
     def included(self, pattern: str, includer: File) -> Iterator[File]:
         """The files of `include`."""
-        for one in _alternatives(pattern) if len(pattern) < _PATH_LENGTH else ():
+        if len(pattern) >= _PATH_LENGTH:
+            return
+        for one in _alternatives(pattern):
             root, relative = (Path("/"), one.lstrip("/")) if one.startswith("/") else (Path(includer.folder), one)
             found = self._machine.matching(root, relative)
             is_hidden = Path(relative).name.startswith(".")

@@ -55,7 +55,9 @@ def _sums(base: int, tracks: Iterable[Track]) -> set[int]:
 def excesses(router: Router) -> Iterator[tuple[tuple[bool, ...], int]]:
     """Each choice of weights that apply whose sum leaves the limits, and what brings it back."""
     tracks = weighted(router)
-    for choice in product((True, False), repeat=len(tracks)) if tracks else ():
+    if not tracks:
+        return
+    for choice in product((True, False), repeat=len(tracks)):
         total = router.priority + sum(points(track) for track, applies in zip(tracks, choice, strict=True) if applies)
         if limited(total) != total:
             yield choice, limited(total) - total

@@ -71,10 +71,11 @@ class Scores:
     ) -> Iterator[Location]:
         """All constraints. `state` is the resource of ocf:hashell:Vrrp, if there is one."""
         scores = {node: one.priority * self._step + self._ranks.get(node, 0) for node, one in self._views.items()}
-        for node, router in self._views.items() if self._ranks else ():
-            plain = {**self._views, node: msgspec.structs.replace(router, master=None)}
-            if router.master is not None and ranks(plain) != self._ranks:
-                router.master.carry()
+        if self._ranks:
+            for node, router in self._views.items():
+                plain = {**self._views, node: msgspec.structs.replace(router, master=None)}
+                if router.master is not None and ranks(plain) != self._ranks:
+                    router.master.carry()
         if len(set(scores.values())) > 1 or state or any(map(weighted, self._views.values())):
             yield from (objects.prefers(resource, node, str(score), names) for node, score in scores.items())
         for name, rule in (*self._of_tracks(attribute_of), *self._of_limits(attribute_of), *self._of_agent(state)):
@@ -106,7 +107,9 @@ class Scores:
     def _of_limits(self, attribute_of: Callable[[Track], str]) -> Iterator[tuple[str, Rule]]:
         for node, router in self._views.items():
             tracks = weighted(router)
-            for choice, back in () if self.is_computed or len(tracks) > _FEW_WEIGHTS else excesses(router):
+            if self.is_computed or len(tracks) > _FEW_WEIGHTS:
+                continue
+            for choice, back in excesses(router):
                 pairs = zip(tracks, choice, strict=True)
                 tests = tuple(_applies(track, attribute_of(track), is_true=applies) for track, applies in pairs)
                 yield f"{LIMIT}-{node}", _on(node, tests, str(back * self._step))

@@ -83,10 +83,12 @@ def _guess(service: Service, unknown: list[str]) -> None:
 
 
 def _warn_of_weights(service: Service) -> None:
-    """A weight is there to move the address away from the best node that tracks the check."""
+    """Warn of weights that can never move the address away from the best node that tracks the check."""
+    if len(service) <= 1:
+        return
     priorities = listed([f"{router.priority} on {node}" for node, router in service.items()])
     seen = set()
-    for node, router in sorted(service.items(), key=lambda item: -item[1].priority) if len(service) > 1 else ():
+    for node, router in sorted(service.items(), key=lambda item: -item[1].priority):
         for track in weighted(router):
             if track.key not in seen and not can_move(track, node, service):
                 stays = all(other.delay_ms is None for name, other in service.items() if name != node)

@@ -59,7 +59,8 @@ def named_links(known: Addresses, made: Sequence[Link], parts: Sequence[Link]) -
             for other in (other for other in known.nodes if other != node):
                 found = known.beside(link.values(), free(other, known.all_of(other)))
                 if is_routed and not found:
-                    rest = free(other, (*known.named[other], *(() if _of(other, made) else _of(other, parts))))
+                    in_parts = () if _of(other, made) else _of(other, parts)
+                    rest = free(other, (*known.named[other], *in_parts))
                     found = [one for one in rest if not known.crosses(link | {other: one})]
                 link |= {other: found[0]} if found else {}
             if len(link) == len(known.nodes) or (is_routed and ip in known.given[node]):

@@ -115,7 +115,7 @@ class _Links:
                 entry.carry()
 
     def _keep(self, links: list[Link], logs_in: str) -> None:
-        """If there are too many, those give way that only host names have brought, or that share an interface."""
+        """Keep at most four links. Prefer complete ones, then those that the user named."""
         known = self.known
         nodes = sorted(known.nodes, key=lambda node: (node == logs_in, node))
         has_own_order = not logs_in and any(path.interfaces for path in self._paths)

@@ -89,7 +89,9 @@ def _servers(cib: Cib | None, begun: MoveRecord | None) -> dict[str, str]:
     """Pacemaker's remote nodes, with their hosts. Once it has ended, only the record knows them."""
     if cib is not None:
         return connections_in(cib)
-    return {one.name: one.addresses[0] for one in (begun.members if begun else ()) if one.is_remote}
+    if begun is None:
+        return {}
+    return {one.name: one.addresses[0] for one in begun.members if one.is_remote}
 
 
 def _named(cib: Cib | None, begun: MoveRecord | None) -> frozenset[str]:

@@ -163,7 +163,8 @@ class ToHashelld:
         for member in plan.others:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
             if reason:
-                raise Refused(f"{member.name} cannot be reached by ssh: {reason}{_WITHOUT_IT * member.is_remote}")
+                advice = _WITHOUT_IT if member.is_remote else ""
+                raise Refused(f"{member.name} cannot be reached by ssh: {reason}{advice}")
         plan = with_arbiter_placed(machines_of(self._session), plan)
         steps, progress = Steps(self._session, plan), self._session.progress
         set_up(steps, plan, check_new_cluster(self._session, steps, plan, list(plan.members)), progress)
@@ -293,10 +294,15 @@ def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], package: str) ->
 
 
 def replacements_on(nodes: Nodes, name: str) -> Iterator[str]:
-    """The move, and then the agents, would call these in place of Pacemaker's commands, and find no hashelld."""
+    """An obstacle for each folder in which programs of hashell hide Pacemaker's commands.
+
+    The move, and then the agents, would call these programs, and find no hashelld.
+    """
     for folder in dict.fromkeys(nodes.on(name, _FIND_REPLACEMENTS).texts("folder")):
-        more = ', and undo the diversions: see "Calls by full path" in hashell-agents(7)' * (folder == "/usr/sbin")
-        yield f"{name}: programs of hashell hide Pacemaker's commands: use hashell tools remove {folder} there{more}"
+        text = f"{name}: programs of hashell hide Pacemaker's commands: use hashell tools remove {folder} there"
+        if folder == "/usr/sbin":
+            text += ', and undo the diversions: see "Calls by full path" in hashell-agents(7)'
+        yield text
 
 
 def _key_in(path: Path) -> bytes:

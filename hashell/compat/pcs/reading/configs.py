@@ -61,7 +61,9 @@ def _shown(job: Job, part: Part) -> Shown:
     section = configuration(job.cib).child(part.section)
     names = {one.id for one in part.objects}
     is_whole = part.section in ("resources", "nodes", _TOPOLOGY)
-    elements = [one for one in (section.children if section else ()) if is_whole or one.get("id") in names]
+    elements = []
+    if section:
+        elements = [one for one in section.children if is_whole or one.get("id") in names]
     return Shown(json.dumps(part.data(elements)))
 
 

@@ -45,7 +45,9 @@ def _of_operation(
     meant = (resource, *members_of(job.cib, resource))
     failed: dict[tuple[str, str], set[tuple[str, int]]] = {}
     for view in job.view().nodes:
-        for one in view.status.failures if node in ("", view.node) else ():
+        if node not in ("", view.node):
+            continue
+        for one in view.status.failures:
             failed.setdefault((without_number(one.resource), view.node), set()).add((one.operation, one.interval_ms))
     commands: list[tuple[str, ...]] = []
     for (name, where), all_ in failed.items():

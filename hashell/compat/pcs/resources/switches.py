@@ -133,7 +133,7 @@ def _around(cib: Cib, resource: AnyResource) -> list[str]:
     """The containers in which a resource can be unmanaged as well."""
     owner = cib.parent_of(resource.id)
     clone = clone_of(cib, resource.id)
-    names = [resource.id, *((owner.id,) if owner is not None else ()), *((clone.id,) if clone is not None else ())]
+    names: list[str] = [one.id for one in (resource, owner, clone) if one is not None]
     if isinstance(resource, Clone | Bundle) and isinstance(cib.find(resource.child or ""), Group):
         names.append(resource.child or "")
     return names

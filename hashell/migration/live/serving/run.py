@@ -91,7 +91,11 @@ def _command(kind: str, order: Order, *, is_partial: bool) -> str:
     words = ["cluster", "import", kind, str(Path(order.path).absolute())]
     words += (f"{name}={','.join(addresses)}" for name, addresses in order.addresses.items())
     words += (f"{name}={Path(path).absolute()}" for name, path in order.files.items())
-    return shlex.join((*words, *("--own", order.own) * order.is_named, *["--partial"] * is_partial, "--ssh"))
+    if order.is_named:
+        words += ["--own", order.own]
+    if is_partial:
+        words.append("--partial")
+    return shlex.join((*words, "--ssh"))
 
 
 def _configuration(session: Session) -> Cib | None:
@@ -137,9 +141,10 @@ def _checked(session: Session, made: Imported, kind: str, again: str, begun: Imp
         risks.append(f"{stated(stored, 'has')} the store of an earlier hashelld, which would be set aside")
     if not session.options.force:
         refuse(*(f"{risk} (--force goes on)" for risk in risks))
-    for name, earlier in begun.before.items() if begun is not None else ():
-        if earlier.is_enabled and name in before:  # The earlier run may have disabled it, and no more.
-            before[name] = replace(before[name], is_enabled=True)
+    if begun is not None:
+        for name, earlier in begun.before.items():
+            if earlier.is_enabled and name in before:  # The earlier run may have disabled it, and no more.
+                before[name] = replace(before[name], is_enabled=True)
     record = ImportRecord(kind=kind, again=again, toml=made.toml, configuration=made.configuration, before=before)
     record.places = places.located(cib, addresses_of(before))
     return record
@@ -155,8 +160,9 @@ def _begin(session: Session, made: Imported, record: ImportRecord, run: Recordin
     old = OLD_STACKS[record.kind]
     session.progress.heading("The move")
     session.progress.text("\n".join(_told(record)))
-    for warning in () if session.options.json else (*report.losses_of(made), *made.warnings):
-        session.progress.warn(one_line(warning))
+    if not session.options.json:
+        for warning in (*report.losses_of(made), *made.warnings):
+            session.progress.warn(one_line(warning))
     session.confirm(f"Move {listed(record.before)} from {old.title} to hashelld? The services restart once.")
     said = _carry_out(session, record, run)
     notices = (*report.losses_of(made), *made.notices) if session.options.json else ()

@@ -268,12 +268,13 @@ class Handover:
         return [(name, str(node)) for name, node, _role in daemons.probe()]
 
     def _return(self) -> None:
-        """The nodes that had services come first: with `nopreempt`, the first keepalived keeps the address."""
+        """Restore the old stack, first where services ran: with `nopreempt`, the first keepalived keeps the address."""
         record, old = self._record, self._old
         wrong = []
         for name in sorted(self._nodes.workers, key=lambda name: name not in record.places.values()):
             answer = self._nodes.on(name, restoring(old, record.before[name]))
-            wrong += [f"{name}: {error_of(answer)}"] * (answer.code != 0)
+            if answer.code != 0:
+                wrong.append(f"{name}: {error_of(answer)}")
         if wrong:
             raise Failed("; ".join(wrong))
         with self._session.progress.waiting(f"waiting until {old.title} serves"):
