@@ -38,7 +38,9 @@ def change_draft(
         return Message(text=UNCHANGED, data={"changed": False})
     after = edited(session.draft.cib, edits)
     held, notes = with_left_behind(session, session.draft.cib, after)
-    session.edit((*edits, *(Put(one) for one in (held.resources if notes else ()) if one != after.find(one.id))))
+    if notes:
+        edits += tuple(Put(one) for one in held.resources if one != after.find(one.id))
+    session.edit(edits)
     if session.level == CONFIGURE:
         return noted(Message(text=drafted or in_draft(text), data={"changed": True}), notes)
     return noted(_changed(session, text, origin), notes)

@@ -154,10 +154,11 @@ def with_connections(cib: Cib, servers: Mapping[str, str]) -> Cib:
             continue
         params = (AttributeSet((NvPair("server", server),)),)
         added.append(Primitive(id=ResourceId(name), agent=REMOTE, params=params, operations=(_MONITOR,)))
-        added += (
-            Location(id=ConstraintId(f"{name}-through-{node}"), resource=ResourceId(name), node=node, score="0")
-            for node in (() if properties(cib).is_symmetric else full)
-        )
+        if not properties(cib).is_symmetric:
+            added += (
+                Location(id=ConstraintId(f"{name}-through-{node}"), resource=ResourceId(name), node=node, score="0")
+                for node in full
+            )
     return Cib((*cib.objects, *added))
 
 

@@ -22,7 +22,9 @@ _UNDONE_BY: Final = {_MANAGED: "resource manage", "maintenance": "maintenance of
 def left_behind(before: Cib, after: Cib, resource: str) -> Iterator[tuple[str, str, str]]:
     """What held a resource back in the parents that it leaves: the parent, a meta attribute and its value."""
     around, parents = containers_of(after, resource), parents_of(before, resource)
-    for name in _UNDONE_BY if any(parent.id not in around for parent in parents) else ():
+    if all(parent.id in around for parent in parents):
+        return
+    for name in _UNDONE_BY:
         parent, value = _nearest(parents, name)
         if parent not in around and _holds_back(after, resource, name, value):
             yield parent, name, value

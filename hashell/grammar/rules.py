@@ -118,7 +118,8 @@ def _step(place: str, word: str) -> str | None:
 def _conditions(scope: Scope, *, is_scored: bool) -> Iterator[Candidate]:
     yield _NAME
     yield from _TESTS
-    yield from () if is_scored else _OF_DEFAULTS
+    if not is_scored:
+        yield from _OF_DEFAULTS
     yield from _attributes(scope)
     yield Candidate("(", "a group of conditions")
 

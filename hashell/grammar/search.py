@@ -72,20 +72,21 @@ def _entries(recipes: Iterable[Candidate]) -> Iterator[Entry]:
         own = (parameter for parameter in one.parameters if parameter.name not in ("dry-run", "wait"))
         meanings = (text for parameter in own for row in parameter.explained() for text in row)
         is_first = any(one.path in paths for paths in TASKS[""].values())
+        daily_bonus = 2 if one.name in daily_words(one.level) else 0
         yield Entry(
             line=f"help {one.path}",
             names=" ".join((one.name, *one.aliases)),
             level=one.level,
             summary=one.summary,
             text=" ".join((one.level, one.details, *meanings)),
-            bonus=is_first + 2 * (one.name in daily_words(one.level)) - bool(usual_for(one.path)),
+            bonus=is_first + daily_bonus - bool(usual_for(one.path)),
         )
     for recipe in sorted(recipes, key=lambda one: one.text):
         yield Entry(line=f"script show {recipe.text}", names=recipe.text, summary=recipe.description, bonus=2)
     for option in (option for _kind, _line, options in OPTIONS for option in options):
         summary, stop, rest = option.help.partition(". ")
         yield Entry(
-            line=f"help {'option ' * (option.name in LEVELS)}{option.name}",
+            line=f"help option {option.name}" if option.name in LEVELS else f"help {option.name}",
             names=" ".join((option.name, *option.aliases)),
             summary=summary + stop.strip(),
             text=rest,
@@ -111,7 +112,9 @@ def _score(entry: Entry, words: Sequence[str]) -> int:
         total += score
     level = _term(entry.level)
     is_its_path = len(words) > 1 and level in words and set(words) <= {level, *places[0]}
-    return total + 2 * _WEIGHTS[0] * is_its_path
+    if is_its_path:
+        total += 2 * _WEIGHTS[0]
+    return total
 
 
 def _has(stems: set[str], word: str) -> bool:

@@ -195,7 +195,8 @@ def _for_zsh(choice: Choice) -> Iterator[str]:
     width = max((len(label_of(one)) for one in choice.candidates), default=0)
     for one in choice.candidates:
         row = f"{label_of(one):<{width}}  -- {_in_one_line(one.description)}" if one.description else label_of(one)
-        yield from (one.text, " " * is_finished(one.text), row, "" if one.text.startswith(choice.partial) else "guess")
+        suffix = " " if is_finished(one.text) else ""
+        yield from (one.text, suffix, row, "" if one.text.startswith(choice.partial) else "guess")
 
 
 def _in_one_line(text: str) -> str:

@@ -196,7 +196,7 @@ def _monitor(scope: Scope, typed: tuple[str, ...]) -> Offers:
     if len(typed) > 1:
         return (END,)
     metadata = scope.agents.metadata(values.agent_name(scope, typed[0].partition(":")[0]))
-    advised = [one for one in (metadata.actions if metadata else ()) if one.name == "monitor"]
+    advised = values.advised_actions(metadata, "monitor")
     return (
         *(Candidate(f"{one.interval}:{one.timeout}", "advised by the agent") for one in advised if one.interval),
         *(Candidate(f"{one}:20s", "interval:timeout") for one in ("10s", "20s", "30s", "60s")),

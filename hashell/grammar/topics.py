@@ -34,7 +34,9 @@ class Topic(msgspec.Struct, frozen=True, kw_only=True):
         if customs.install and name:
             sentence, commands = "Install the agent", [f"{customs.install} -y {name}", *commands]
         else:
-            sentence = f"On each node, {how_to_install(os_release, self.package)}{'. Trust the CA' * bool(commands)}"
+            sentence = f"On each node, {how_to_install(os_release, self.package)}"
+            if commands:
+                sentence += ". Trust the CA"
         return (sentence, f"cluster run '{' && '.join(commands)}'") if commands else (sentence,)
 
 

@@ -50,7 +50,8 @@ def _kinds(section: str, called: str, *, is_node: bool = False) -> tuple[Kind, K
     def names(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
         given = _given(scope, section, before[0], is_node=is_node)
         yield from (Candidate(name, f"now {masked_value(name, value)}") for name, value in given.items())
-        yield from names_of(known(scope, section, before[0])) if before[1] == _SET else ()
+        if before[1] == _SET:
+            yield from names_of(known(scope, section, before[0]))
 
     def values(scope: Scope, before: tuple[str, ...]) -> Offers:
         if before[1] != _SET:
@@ -74,9 +75,10 @@ def value_paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
     for resource in scope.cib().resources:
         for pair in (*pairs_of(resource.params), *pairs_of(resource.meta)):
             yield Candidate(f"{resource.id}.{pair.name}", masked_value(pair.name, pair.value or ""))
-        for operation in resource.operations if isinstance(resource, Primitive | Template) else ():
-            for option in operation.options:
-                yield Candidate(f"{resource.id}.{operation.name}.{option.name}", option.value or "")
+        if isinstance(resource, Primitive | Template):
+            for operation in resource.operations:
+                for option in operation.options:
+                    yield Candidate(f"{resource.id}.{operation.name}.{option.name}", option.value or "")
         yield from (more(resource.id, section) for section in (PARAMS, META))
 
 
@@ -110,9 +112,10 @@ def operations(scope: Scope, before: tuple[str, ...]) -> Offers:
 def intervals(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
     """The intervals with which the resource of the first word has the operation of the last."""
     found = scope.cib().find(before[0])
-    for one in found.operations if isinstance(found, Primitive) else ():
-        if one.name == before[-1]:
-            yield Candidate(one.option("interval") or "0", "configured")
+    if isinstance(found, Primitive):
+        for one in found.operations:
+            if one.name == before[-1]:
+                yield Candidate(one.option("interval") or "0", "configured")
     yield Candidate("0", "not recurring")
 
 

@@ -260,7 +260,7 @@ def _option_values(scope: Scope, option: Option) -> list[Candidate]:
 
 def operations(metadata: Metadata | None) -> list[Candidate]:
     """The operations of an agent, with what it advises; monitor comes first."""
-    advised = {one.name: one for one in (() if metadata is None else metadata.actions)}
+    advised = {} if metadata is None else {one.name: one for one in metadata.actions}
     names = [name for name in advised or OPERATION_NAMES[:5] if name not in ("meta-data", "metadata", "validate-all")]
     return [Candidate(name, _advice(advised.get(name))) for name in sorted(names, key=lambda name: name != "monitor")]
 
@@ -272,9 +272,16 @@ def _advice(action: AdvisedAction | None) -> str:
     return f"advised: {', '.join(hints)}" if hints else ""
 
 
+def advised_actions(metadata: Metadata | None, operation: str) -> list[AdvisedAction]:
+    """What the agent advises for an operation; nothing if the agent is unknown."""
+    if metadata is None:
+        return []
+    return [one for one in metadata.actions if one.name == operation]
+
+
 def operation_options(scope: Scope, metadata: Metadata | None, operation: str) -> list[Candidate]:
     """The options of an operation. The times that the agent recommends are their first values."""
-    actions = [one for one in (() if metadata is None else metadata.actions) if one.name == operation]
+    actions = advised_actions(metadata, operation)
     advised = {"interval=": [one.interval for one in actions], "timeout=": [one.timeout for one in actions]}
     return [
         pair(

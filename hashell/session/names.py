@@ -19,9 +19,9 @@ _FREE_TEXT: Final = frozenset({"value", "description", "comments", "pattern", "u
 
 def refuse_new_options(before: Iterable[Object], after: Iterable[Object], advice: str = "") -> None:
     """Raise `Refused` if the objects get a name that looks like an option. Those that they had may stay."""
-    new = _options_in(after)
-    for name in new - _options_in(before) if new else ():
-        refuse_option(name, advice)
+    if new := _options_in(after):
+        for name in new - _options_in(before):
+            refuse_option(name, advice)
 
 
 def refuse_option(name: str, advice: str = "") -> None:

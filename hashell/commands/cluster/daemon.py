@@ -155,7 +155,8 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     else:
         answers = [(node, _service(session, machines, verb, node)) for node in names]
     text = _DONE[verb].format(listed(names))
-    text += f" {warning}" * bool(warning)
+    if warning:
+        text += f" {warning}"
     if verb == "stop" and (other := machines.after_stop()):
         text += f" This shell continues through {other}."
     done = Message(text=text, data={"nodes": list(names), "verb": verb})
@@ -211,11 +212,18 @@ def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ..
         else:
             answers.append((node, ended))
             continue
-        done = [f"It succeeded on {', '.join(names[:at])}."] * bool(at)
-        rest = names[at + 1 :]
-        left = [f"{stated(rest, 'was not restarted')}. To continue anyway: cluster restart {' '.join(rest)} --force"]
-        raise Failed("\n".join((trouble, *done, *left * bool(rest))))
+        raise _stopped_turns(trouble, done=names[:at], rest=names[at + 1 :])
     return answers
+
+
+def _stopped_turns(trouble: str, *, done: tuple[str, ...], rest: tuple[str, ...]) -> Failed:
+    lines = [trouble]
+    if done:
+        lines.append(f"It succeeded on {', '.join(done)}.")
+    if rest:
+        again = f"cluster restart {' '.join(rest)} --force"
+        lines.append(f"{stated(rest, 'was not restarted')}. To continue anyway: {again}")
+    return Failed("\n".join(lines))
 
 
 def _busy(session: Session, stage: Stage) -> str:
@@ -308,7 +316,7 @@ def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> st
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
         if properties(session.applied().cib).is_in_maintenance:
-            rest = " The rest has no quorum." * (leaving < total)
+            rest = " The rest has no quorum." if leaving < total else ""
             return f"Stop {what}?{rest} The cluster is in maintenance, so resources are left running, unmonitored."
         return (
             f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop.{_unled(session, nodes)}"

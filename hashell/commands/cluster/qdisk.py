@@ -126,7 +126,9 @@ def _begin(path: FilePath, length: int) -> bytes:
             raise Refused(f"{path} is too small: {size} bytes, a quorum disk of this many nodes needs {length}")
         file.seek(0)
         found = file.read(length)
-        return found if any(found) or size <= length else b"\1" * stat.S_ISREG(mode)
+        if any(found) or size <= length:
+            return found
+        return b"\1" if stat.S_ISREG(mode) else b""  # A longer file does not count as empty.
 
 
 def _called(content: bytes) -> str:

@@ -66,12 +66,14 @@ def _watchdog_text(watchdog: WatchdogStatus | None) -> str:
     spans = f"{format_duration(watchdog.timeout_ms)}, {format_duration(watchdog.stop_budget_ms)} to stop without quorum"
     after = watchdog.fenced_after_ms
     counted = "" if after is None else f"; a lost node counts as fenced after {after / 1000:g}s"
-    spans += ", cannot be stopped (nowayout)" * watchdog.has_nowayout
+    if watchdog.has_nowayout:
+        spans += ", cannot be stopped (nowayout)"
     return f"{watchdog.mode}, {'armed' if watchdog.is_armed else 'not armed yet'}, {spans}{counted}"
 
 
 def _voter(quorum: QuorumStatus, name: NodeId) -> str:
-    return f"{name} {quorum.voters[name]}{' (arbiter)' * (name == quorum.arbiter)}"
+    text = f"{name} {quorum.voters[name]}"
+    return f"{text} (arbiter)" if name == quorum.arbiter else text
 
 
 def quorum_data(status: StatusIs) -> dict[str, object]:

@@ -66,5 +66,11 @@ def cluster_reconfigure(
         raise Usage("--within needs a duration, such as 1min: a cluster takes time to form.")
     text = None if file is None else read_file(file, TOML)
     request = ReconfigureRequest(text=text, called=name_of(file or ""), timers=timers, goes_back=back)
-    words = ["cluster", "reconfigure", *filter(None, (file, timers and "--timers", timers, "--back" * back))]
+    words = ["cluster", "reconfigure"]
+    if file:
+        words.append(file)
+    if timers:
+        words += ["--timers", timers]
+    if back:
+        words.append("--back")
     return reconfigure(session, request, within / 1000, join(words))

@@ -93,13 +93,16 @@ def foreseen(session: Session, plan: RollingPlan) -> Message:
 
     record = plan.record
     groups = [one for one in session.applied().cib.resources if isinstance(one, Group)]
-    lines = [f"A rolling run has begun. {position_of(record)}"] * bool(record.changed_ms)
+    lines = []
+    if record.changed_ms:
+        lines.append(f"A rolling run has begun. {position_of(record)}")
     lines.append(f"This would {deed_of(plan)}.")
     for number, turn in enumerate(plan.turns, start=len(record.done) + 1):
         back = "it stays in standby" if turn.stays_in_standby else actions(turn.after, groups) or "nothing moves"
         lines += [f"{number}. {turn.node}", f"   before: {actions(turn.before, groups) or 'nothing moves'}"]
         lines.append(f"   after:  {back}")
-    lines += ["Then the resources would go back to their home nodes."] * record.fails_back
+    if record.fails_back:
+        lines.append("Then the resources would go back to their home nodes.")
     data: dict[str, object] = {
         "state": "planned",
         "changed": False,

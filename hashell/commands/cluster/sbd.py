@@ -134,7 +134,8 @@ def _lines(machines: dict[str, Machine]) -> Iterator[str]:
     disks = {(path, disk.header): disk for one in machines.values() for path, disk in one.disks.items() if disk.header}
     for (name, header), disk in disks.items():
         assert header is not None
-        yield f"disk    {name}: {header.timeouts.text}{f', UUID {header.uuid}' * bool(header.uuid)}"
+        uuid = f", UUID {header.uuid}" if header.uuid else ""
+        yield f"disk    {name}: {header.timeouts.text}{uuid}"
         for slot in disk.slots:
             sender = f" from {slot.sender}" if slot.sender else ""
             yield f"          slot {slot.number}  {slot.name}  {slot.message}{sender}"

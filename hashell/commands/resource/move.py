@@ -187,7 +187,9 @@ def _is_switchover(session: Session, resource: ResourceId, destination: Lifetime
 def _check_current(session: Session, resource: ResourceId, target: NodeId) -> None:
     """Raise `Refused` for a switchover to a copy that is behind. The constraint would overrule a negative score."""
     status = session.status()
-    for one in () if status.is_restricted else stale_copies(session.applied().cib, status.nodes, status.wall_ms):
+    if status.is_restricted:
+        return
+    for one in stale_copies(session.applied().cib, status.nodes, status.wall_ms):
         if one.node == target and resource in (one.clone, one.primitive):
             advice = "wait until it has caught up" if one.is_settling else one.advice
             raise Refused(f"{resource} is not moved, because {one.text}. First {advice}")

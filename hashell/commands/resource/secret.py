@@ -91,7 +91,7 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
         machines.runner().require_root(others)
     arbiter = session.status().quorum.arbiter
     is_for_arbiter = arbiter not in (None, session.status().node) and is_device(cib, cib.find(primitive))
-    named = (*others, *[str(arbiter)] * is_for_arbiter)
+    named = (*others, str(arbiter)) if is_for_arbiter else others
     where = f" and of {', '.join(named)}" if named else ""
     what = f"{name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
     session.intend(f"write {what}", edits=(_put(cib, primitive, name, f"secret:{secret}"),), question=f"Write {what}?")

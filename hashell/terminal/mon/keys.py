@@ -74,7 +74,7 @@ def help_lines(theme: Theme) -> list[str]:
     changing = []
     for key, same in groupby(CHANGES, key=lambda one: one.key):
         changes = list(same)
-        lines = (one.line.format(one.sort.name if one.sort else "") + " NODE" * (one is _MOVE) for one in changes)
+        lines = map(_usage, changes)
         hints = dict.fromkeys(one.hint for one in changes)
         changing.append([Cell(key, Style.KEYWORD), Cell(", ".join(hints)), Cell(", ".join(lines), Style.NAME)])
     return [
@@ -83,6 +83,11 @@ def help_lines(theme: Theme) -> list[str]:
         theme.paint("These show what their command would do (--dry-run), and ask:", Style.HEADING),
         *columns(theme, changing),
     ]
+
+
+def _usage(change: Change) -> str:
+    line = change.line.format(change.sort.name if change.sort else "")
+    return f"{line} NODE" if change is _MOVE else line
 
 
 def changes_for(item: Item | None, report: StatusReport) -> tuple[Change, ...]:

@@ -34,7 +34,9 @@ class MenuCompleter(Completer):
                 # The user has opened a quote, perhaps for a list, and closes it.
                 text, start = candidate.text.removeprefix(choice.partial), 0
             else:
-                text, start = as_typed(candidate.text) + " " * is_finished(candidate.text), -length
+                text, start = as_typed(candidate.text), -length
+                if is_finished(candidate.text):
+                    text += " "
             yield Completion(text, start, label_of(candidate), _shortened(candidate.description))
 
 

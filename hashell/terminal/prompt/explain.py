@@ -69,7 +69,8 @@ def _parameter(line: str, words: list[Word], scope: Scope, theme: Theme) -> Iter
         if found is not None:
             yield theme.paint(f"{name} ({_facts(word.text, found)})", Style.HEADING)
             for text in (found.shortdesc, found.longdesc):
-                yield from paragraph(theme, clean(text), indent="  ") if text else ()
+                if text:
+                    yield from paragraph(theme, clean(text), indent="  ")
             return
 
 

@@ -67,8 +67,9 @@ def submitted(session: Session, answers: Mapping[str, str]) -> Submission:
 
 def _changed_by(session: Session, form: Form) -> str:
     answer = session.client.ask(GetHistory(_SEARCHED))
-    for entry in reversed(answer.entries if isinstance(answer, HistoryIs) else ()):
-        if names := sorted(touched(entry.edits) & form.edited.keys()):
-            who = " on ".join(part for part in author_of(entry) if part) or "Somebody"
-            return f"{who} has changed {names[0]} since you opened this form ({told(entry)})."
+    if isinstance(answer, HistoryIs):
+        for entry in reversed(answer.entries):
+            if names := sorted(touched(entry.edits) & form.edited.keys()):
+                who = " on ".join(part for part in author_of(entry) if part) or "Somebody"
+                return f"{who} has changed {names[0]} since you opened this form ({told(entry)})."
     return "Somebody has changed these values since you opened this form."
