@@ -75,8 +75,9 @@ def rounds_until_idle(
             # Then hashelld plans again once a node is fenced, and the new plan may choose another of equal nodes.
             transition = until_fenced(transition)
         restarts.on_plan(plan.transition, {})
-        for action in transition.actions if is_hashelld else ():
-            restarts.on_ordered(action)
+        if is_hashelld:
+            for action in transition.actions:
+                restarts.on_ordered(action)
         view = carry(view, transition)
         yield Round(plan, transition, view)
 

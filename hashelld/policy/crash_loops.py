@@ -16,7 +16,9 @@ from hashelld.policy.state.stages import Stage
 def keep_seats(situation: Situation) -> None:
     """A resource that was stopped for a pause keeps its node, as in any restart. Call it after `resume_restarts`."""
     for node in situation.nodes:
-        for count in node.view.status.failures if node.view is not None and node.is_online else ():
+        if node.view is None or not node.is_online:
+            continue
+        for count in node.view.status.failures:
             item = situation.by_id.get(count.resource) if count.in_a_row else None
             if item is None or item.is_anonymous or item.seats() or _has_moved(situation, item, node.index, count):
                 continue
@@ -37,7 +39,7 @@ def why_paused(situation: Situation, item: Item, task: str, at: int) -> str:
 
 
 def _needs(item: Item, task: str, at: int) -> bool:
-    """Is this step still to come in its recovery? A resource that runs would be stopped if it could not start."""
+    """Is this start or promotion still due? Only then may a pause block it."""
     if item.pending in {"start", "promote"}:
         return False
     if task == "start":

@@ -26,7 +26,9 @@ def wanted_bans(view: ClusterView) -> Bans:
     """What the nodes say."""
     bans: Bans = {}
     for node in view.nodes:
-        for one in cut_off_from(node.status.attributes) if node.online else ():
+        if not node.online:
+            continue
+        for one in cut_off_from(node.status.attributes):
             for resource in one.resources:
                 bans.setdefault(resource, {})[node.node] = one
     return bans
@@ -47,7 +49,9 @@ def harmless_bans(bans: Bans, place: Callable[[Bans], Situation]) -> Bans:
 
 def apply_bans(situation: Situation, bans: Bans) -> None:
     """Keep the addresses from these nodes."""
-    for item in situation.primitives() if bans else ():
+    if not bans:
+        return
+    for item in situation.primitives():
         for node, cut in bans.get(item.base_id, {}).items():
             if node in situation.node_by_id:
                 ban(item, situation.node_by_id[node], f"{node} is cut off from the network: {cut.why}")

@@ -107,12 +107,11 @@ def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[in
 
     A primary that is found there is recovered in place: PAF could not stop it otherwise, so it would be fenced again.
     """
-    fenced: dict[ResourceId, set[int]] = {}
-    for node in situation.nodes:
-        for name in () if node.view is None else node.view.fenced_for:
-            fenced.setdefault(name, set()).add(node.index)
+    fenced = _fenced_for(situation)
+    if not fenced:
+        return {}
     instances: dict[str, list[Item]] = {}
-    for item in situation.primitives() if fenced else ():
+    for item in situation.primitives():
         instances.setdefault(item.history_id, []).append(item)
     avoided: dict[str, Collection[int]] = {}
     for name, nodes in fenced.items():
@@ -131,9 +130,21 @@ def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[in
     return avoided
 
 
+def _fenced_for(situation: Situation) -> dict[ResourceId, set[int]]:
+    """For each resource, the nodes that could not stop or probe it when they were fenced."""
+    fenced: dict[ResourceId, set[int]] = {}
+    for node in situation.nodes:
+        if node.view is not None:
+            for name in node.view.fenced_for:
+                fenced.setdefault(name, set()).add(node.index)
+    return fenced
+
+
 def avoid(situation: Situation, avoided: Mapping[str, Collection[int]]) -> None:
     """Keep resources from these nodes."""
-    for item in situation.primitives() if avoided else ():
+    if not avoided:
+        return
+    for item in situation.primitives():
         for at in avoided.get(item.history_id, ()):
             ban(item, at, "it has just failed there")
 
@@ -157,7 +168,9 @@ class _Case:
     def to_release(self) -> frozenset[tuple[str, NodeId]]:
         """The holds for which a resource waits that has failed, is down, or runs and serves nobody."""
         failed = {one.history_id for one in self.items if one.is_failed or self._is_down(one) or self._is_idle(one)}
-        for some in _one_then_all([frozenset([one]) for one in self._held]) if failed else ():
+        if not failed:
+            return frozenset()
+        for some in _one_then_all([frozenset([one]) for one in self._held]):
             gained = served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some

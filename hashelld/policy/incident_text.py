@@ -214,7 +214,7 @@ def told(incident: Incident) -> str:
             became = f"; {outcome_of(incident)}" if incident.outcome else ""
             return f"{incident.node} was lost{f' for {took}' if took else ''}{became}"
         case kind if kind == DOUBLE and incident.is_found and took:
-            end = f"; the cluster stopped it on {incident.node}" * (incident.outcome == DONE)
+            end = f"; the cluster stopped it on {incident.node}" if incident.outcome == DONE else ""
             where = listed(incident.nodes)
             return f"{incident.resource} was found running on {where} at the same time, for an unknown time{end}"
         case kind if kind == DOUBLE:

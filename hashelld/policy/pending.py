@@ -51,7 +51,9 @@ def merged(ordered: Iterable[UnderWay], reported: Iterable[UnderWay]) -> tuple[U
 def unfinished_migrations(status: NodeStatus) -> dict[ResourceId, ActionResult]:
     """The migrations after which the source has neither stopped nor started the resource."""
     sent = {result.resource: result for result in status.operations if result.operation == "migrate_to"}
-    for result in status.operations if sent else ():
+    if not sent:
+        return {}
+    for result in status.operations:
         is_later = result.resource in sent and result.call > sent[result.resource].call
         if is_later and result.operation != "monitor" and not (result.is_failed or result.status is OpStatus.PENDING):
             del sent[result.resource]

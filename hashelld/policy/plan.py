@@ -176,8 +176,9 @@ class Plan:
         apply_bans(situation, self._bans)
         resume_restarts(situation)
         keep_seats(situation)
-        for item in situation.primitives() if retries else ():
-            item.retried_on = tuple(retries.get(item.history_id, ()))
+        if retries:
+            for item in situation.primitives():
+                item.retried_on = tuple(retries.get(item.history_id, ()))
         for name in broken:
             situation.by_id[name].allows_migration = False
         for name, reason in held.items():

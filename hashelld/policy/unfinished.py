@@ -39,7 +39,9 @@ class Restarts:
     def on_plan(self, transition: Transition, implied: Implied) -> None:
         """A new plan is carried out from now on."""
         self._implied, self._homes, self._stopped = implied, {}, set()
-        for placed in transition.placement if transition.actions else ():
+        if not transition.actions:
+            return
+        for placed in transition.placement:
             self._homes.setdefault(placed.resource, []).append(placed.node)
 
     def on_idle(self) -> bool:

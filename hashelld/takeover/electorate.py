@@ -60,8 +60,9 @@ def changed(
     if not is_joint_quorum(after, electorate, present, is_settled=False):
         total = sum(after.votes.values())
         told = f"the connected nodes would have no quorum: {votes_of(after, present)} of {total} votes"
-        joining = f" without {' '.join(sorted(uncounted))}, whose vote is not confirmed as stored yet: try again"
-        raise NotPossible(told + joining * bool(uncounted))
+        if uncounted:
+            told += f" without {' '.join(sorted(uncounted))}, whose vote is not confirmed as stored yet: try again"
+        raise NotPossible(told)
     return after
 
 
@@ -117,22 +118,28 @@ def _window_ms(electorate: Electorate, wish: ChangeQuorum) -> int | None:
     return electorate.last_man_standing_ms or (WINDOW_MS if wish.last_man_standing else None)
 
 
+def _of_the_tie_order(after: Electorate, wish: ChangeQuorum) -> Iterator[str]:
+    """What is wrong with auto_tie_breaker. Its names have to be voters only if this change sets them."""
+    words = [word for word in after.tie_order if word not in (LOWEST, HIGHEST)]
+    if wish.tie_order is not None:
+        voters = sorted(name for name, votes in after.votes.items() if votes)
+        for word in words:
+            if word not in voters:
+                yield (
+                    f"'{word}' is not a node with a vote: auto_tie_breaker is lowest, highest or some of "
+                    f"{', '.join(voters)}"
+                )
+    if len(set(after.tie_order)) != len(after.tie_order) or (len(after.tie_order) > 1 and len(words) == 0):
+        yield "auto_tie_breaker is lowest, or highest, or names of nodes, each once"
+
+
 def _contradictions(after: Electorate, wish: ChangeQuorum) -> Iterator[str]:
     """What excludes each other, as in the file that creates a cluster (hashelld-arbitration(7))."""
     if any(not 0 <= votes <= VOTES_MAX for votes in after.votes.values()):
         yield f"a node has 0 to {VOTES_MAX} votes"
     if not sum(after.votes.values()):
         yield "no node would have a vote"
-    words = [word for word in after.tie_order if word not in (LOWEST, HIGHEST)]
-    voters = sorted(name for name, votes in after.votes.items() if votes)
-    for word in words if wish.tie_order is not None else ():
-        if word not in voters:
-            yield (
-                f"'{word}' is not a node with a vote: auto_tie_breaker is lowest, highest or some of "
-                f"{', '.join(voters)}"
-            )
-    if len(set(after.tie_order)) != len(after.tie_order) or (len(after.tie_order) > 1 and len(words) == 0):
-        yield "auto_tie_breaker is lowest, or highest, or names of nodes, each once"
+    yield from _of_the_tie_order(after, wish)
     if after.two_node:
         yield from _of_a_pair(after, wish)
     has_arbiter = after.arbiter is not None or after.network_arbiter is not None

@@ -50,11 +50,13 @@ def _may_be_wanted(node: NodeView, status: StatusIs) -> bool:
 def without_fencing(transition: Transition, unfenceable: Iterable[Cover]) -> Transition:
     """The transition without the fencing of these nodes, and without what waits for it, which is listed as blocked."""
     covers = {cover.node: cover for cover in unfenceable}
+    if not covers:
+        return transition
     waiting: dict[int, Cover] = {}
     places: dict[int, int] = {}
     actions: list[Action] = []
     blocked: dict[Blocked, None] = {}
-    for at, action in enumerate(transition.actions if covers else ()):
+    for at, action in enumerate(transition.actions):
         cover = next((waiting[first] for first in action.after if first in waiting), None)
         if action.node is not None and _fences_node(action):
             cover = covers.get(action.node, cover)

@@ -39,23 +39,28 @@ def add_fencing(situation: Situation, graph: Graph) -> None:
 def condemn_unreachable(situation: Situation, graph: Graph) -> None:
     """Remote nodes that cannot be reached have to be fenced, and so do guests of failed containers."""
     links = {n.index: link_of(situation, n) for n in situation.nodes if n.is_remote and n.connection is not None}
-    for step in graph.steps if links else ():
-        if step.item is None or step.node not in links or step.flags & PSEUDO:
-            continue
-        node = situation.nodes[step.node]
-        guest = node.guest
-        if guest is not None:
-            if guest.is_failed:  # It may be back within this transition, and gets resources.
-                node.needs_reset = True
-                node.fence_reason = node.fence_reason or f"{guest.id} failed"
-        elif links[step.node] is Link.FAILED:
-            if step.task in _LEAVING:
-                node.condemn(f"{node.id} may be running {step.item.called} and cannot be reached")
-            elif step.is_probe:
-                node.condemn(f"{node.id} cannot be reached")
+    if not links:
+        return
+    for step in graph.steps:
+        if step.item is not None and step.node in links and not step.flags & PSEUDO:
+            _condemn_for_step(situation.nodes[step.node], links[step.node], step, step.item)
     for at, link in links.items():
         node = situation.nodes[at]
         if link is Link.FAILED and not node.is_guest and _has_lost(situation, node):
+            node.condemn(f"{node.id} cannot be reached")
+
+
+def _condemn_for_step(node: Node, link: Link, step: Step, item: Item) -> None:
+    """Ask for the fencing of a remote or guest node, if it cannot take this step of the item."""
+    guest = node.guest
+    if guest is not None:
+        if guest.is_failed:  # It may be back within this transition, and gets resources.
+            node.needs_reset = True
+            node.fence_reason = node.fence_reason or f"{guest.id} failed"
+    elif link is Link.FAILED:
+        if step.task in _LEAVING:
+            node.condemn(f"{node.id} may be running {item.called} and cannot be reached")
+        elif step.is_probe:
             node.condemn(f"{node.id} cannot be reached")
 
 
@@ -132,7 +137,9 @@ class _Fencer:
 
     def _cut_off(self, node: Node, cuts: Cuts) -> None:
         """A resource that a device protects waits for that device. Devices can be called from any node."""
-        for item in self._managed if cuts.steps else ():
+        if not cuts.steps:
+            return
+        for item in self._managed:
             step = cuts.steps.get(item.fencing_device)
             if step is not None:
                 self._delay_starts(item, node, step)

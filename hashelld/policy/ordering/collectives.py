@@ -134,7 +134,9 @@ class _Members:
         """A start that is under way holds back all later members, also if one in between was found running."""
         graph, members = self._orderer.graph, self._group.children
         for at, member in enumerate(members):
-            for later in members[at + 2 :] if member.is_start_pending else ():
+            if not member.is_start_pending:
+                continue
+            for later in members[at + 2 :]:
                 graph.link_all(graph.find(member, "start"), graph.find(later, "start"), Edge.SEQUENCE)
 
     def _add_member(self, member: Item, *, is_first: bool) -> None:

@@ -37,7 +37,9 @@ def former_order(situation: Situation, graph: Graph, kept: dict[int, Step]) -> l
                 pairs += [(probe.index, then.index) for then in _waiting(situation, item, probe.node, downs)]
         own = downs.get(without_number(item.history_id), [])
         may_hold = item.is_removed or item.is_blocked or not item.is_managed
-        for at in item.active if own or may_hold else ():
+        if not own and not may_hold:
+            continue
+        for at in item.active:
             firsts = [step for step in own if step.item is item and step.node == at]
             thens = list(_waiting(situation, item, at, downs))
             pairs += [(first.index, then.index) for first in firsts for then in thens]

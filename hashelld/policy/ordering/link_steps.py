@@ -123,8 +123,9 @@ class Orderer:
 
         Pacemaker does not wait for these, and a preview on its clusters shows what it does.
         """
-        for part in first.primitives() if thens and not self.situation.view.is_of_pacemaker else ():
-            self._add_probes(part, thens, edge)
+        if thens and not self.situation.view.is_of_pacemaker:
+            for part in first.primitives():
+                self._add_probes(part, thens, edge)
 
     def _add_probes(self, first: Item, thens: list[Step], edge: int) -> None:
         """A probe may find something active that would have to stop or be demoted: what waits for that waits for the

@@ -191,7 +191,9 @@ class Placer(Placement):
     def _apply_ties(self, item: Item) -> None:
         """Apply the colocations of an item, mandatory ones first."""
         this_with, with_this = self.colocations.this_with(item), self.colocations.with_this(item)
-        for is_mandatory in (True, False) if this_with or with_this else ():
+        if not this_with and not with_this:
+            return
+        for is_mandatory in (True, False):
             for tie in this_with:
                 if tie.is_mandatory is is_mandatory:
                     self._follow(item, tie)

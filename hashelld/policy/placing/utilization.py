@@ -189,11 +189,12 @@ class _ByScores:
                 bearer = bearer.children[-1]
             found = bearer.table.copy()
             bearer.is_merging = True
-            for tie in self._colocations.this_with(bearer) if self._colocations.any_usable(found) else ():
-                factor = tie.score / INFINITY
-                found = self._colocations.with_preferences(
-                    found, tie.primary, tie, factor, is_optional=True, is_upward=True
-                )
+            if self._colocations.any_usable(found):
+                for tie in self._colocations.this_with(bearer):
+                    factor = tie.score / INFINITY
+                    found = self._colocations.with_preferences(
+                        found, tie.primary, tie, factor, is_optional=True, is_upward=True
+                    )
             bearer.is_merging = False
             self._tables[item.index] = found
         return found

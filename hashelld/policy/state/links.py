@@ -36,11 +36,17 @@ class Links:
     def concerned_by(self, item: Object) -> tuple[str, ...]:
         """The names of an object and of all that it names. A primitive does not concern other users of its template."""
         names = names_in(item)
-        for one in item.sets if isinstance(item, Constraint) else ():
-            if one.id_ref is not None:
-                names = names.union(self._sets.get(one.id_ref, one).members)
-        behind = () if isinstance(item, Primitive) else (self._stands_for.get(name, ()) for name in names)
-        return (*names, *(name for each in behind for name in each), *([item.id] if _is_resource(item) else ()))
+        if isinstance(item, Constraint):
+            for one in item.sets:
+                if one.id_ref is not None:
+                    names = names.union(self._sets.get(one.id_ref, one).members)
+        concerned: list[str] = list(names)
+        if not isinstance(item, Primitive):
+            for name in names:
+                concerned += self._stands_for.get(name, ())
+        if _is_resource(item):
+            concerned.append(item.id)
+        return tuple(concerned)
 
     def reached(self, names: Iterable[str]) -> set[str]:
         """These names, and all that are linked with them, directly or not."""

@@ -53,7 +53,8 @@ class Node:
         """The permanent attributes, overlaid with the transient ones and with `#uname` and the like."""
         self.utilization: dict[str, int] = {}
         """Free capacity; placement subtracts what it assigns."""
-        self.pauses = {str(one.resource): one for one in (view.status.failures if view else ()) if one.pause_ms}
+        failures = view.status.failures if view else ()
+        self.pauses = {str(one.resource): one for one in failures if one.pause_ms}
         """The resources whose next start here has to wait, because they keep failing; by their names in the history."""
         self.unasked: dict[str, tuple[Item, ActionResult]] = {}
         """The resources whose agents it cannot call, with their marks; by their names in the history."""

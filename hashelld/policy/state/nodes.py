@@ -34,9 +34,10 @@ def add_nodes(situation: Situation) -> None:
     cluster_name = situation.settings.cluster_name
     for view in situation.view.nodes:
         _add(situation, view.node, view, configured.get(view.node), cluster_name)
-    for name, node in configured.items() if situation.view.is_of_pacemaker else ():
-        if name not in situation.node_by_id:
-            _add(situation, name, None, node, cluster_name)
+    if situation.view.is_of_pacemaker:
+        for name, node in configured.items():
+            if name not in situation.node_by_id:
+                _add(situation, name, None, node, cluster_name)
 
 
 def _add(

@@ -31,7 +31,9 @@ def put_fencing_first(situation: Situation, kept: Mapping[int, Step], before: di
     real = {index: step for index, step in kept.items() if step.node is not None and not step.is_pseudo}
     stops = {index for index, step in real.items() if step.task in DOWN}
     needed = _reached([*fencings, *(index for index in stops if _is_urgent(situation, real[index]))], before)
-    for fencing in fencings if stops - needed else ():
+    if stops <= needed:
+        return
+    for fencing in fencings:
         waiting = _reached([fencing], after)
         starts = (index for index in waiting if index in real and real[index].task in _UP)
         held = (stops & _reached(starts, before)) - needed - waiting

@@ -58,11 +58,12 @@ def resume_restarts(situation: Situation) -> None:
     named: dict[str, list[Item]] = {}
     for item in situation.primitives():
         named.setdefault(item.history_id, []).append(item)
-    for resource, node in view.restarting if view.may_start else ():
-        at = situation.node_by_id.get(node)
-        for item in named.get(resource, ()):
-            if at is not None and item.active == [at]:
-                item.forced_stops.setdefault(at, "what it needs was started again")
+    if view.may_start:
+        for resource, node in view.restarting:
+            at = situation.node_by_id.get(node)
+            for item in named.get(resource, ()):
+                if at is not None and item.active == [at]:
+                    item.forced_stops.setdefault(at, "what it needs was started again")
     for expected in view.expected:
         at = situation.node_by_id.get(expected.node)
         found = None if at is None else _stopped_one(named.get(expected.resource, []), at)

@@ -81,7 +81,8 @@ class Holds:
             return
         assert first.item is not None
         if first.item is then.item and first.task == "demote":
-            yield from self._keep(then, first) if self._is_own else ()
+            if self._is_own:
+                yield from self._keep(then, first)
             return
         is_apart = then.item is None or not is_inside(first.item, then.item)
         is_whole = then.item is not None and then.item.is_collective and then.item.parent is None
