@@ -374,8 +374,9 @@ class Log:
         for state in passed:  # Hundreds of documents share their objects, but each would have its own indexes.
             if state is not None and state.cib is not self.cib:
                 state.cib.forget()
-        for at in range(first, version.serial - self.base_serial - 1) if self.applied is not None else ():
-            self._states[at] = msgspec.structs.replace(self._states[at], commits={})
+        if self.applied is not None:
+            for at in range(first, version.serial - self.base_serial - 1):
+                self._states[at] = msgspec.structs.replace(self._states[at], commits={})
 
     def _whole(self, count: int) -> Checkpoint:
         """The state after so many entries, with its `commits`."""

@@ -301,15 +301,22 @@ class Processes:
         self._resume_held(now)
         for proven in self._survivors.take(now):
             self._give_up(proven)
-        for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
-            self._waiting.drop(late)
-            self._give_up(AgentEnded(run=late, rc=None, error=_CROWDED, is_shortage=True))
+        self._give_up_overdue(now)
         # The timeout of an agent that has ended is dropped early, or it would wake the loop.
         while self._deadlines and (self._deadlines[0][0] <= now or self._deadlines[0][1] not in self._runs):
             _, number, what = heappop(self._deadlines)
             if number in self._runs:
                 self._on_due(now, self._runs[number], what)
         self._journal.flush()
+
+    def _give_up_overdue(self, now: Millis) -> None:
+        """Fail the runs whose time is over while they still wait for their start."""
+        if not self._waiting:
+            return
+        overdue = [number for due, number in self._waiting.deadlines() if due <= now]
+        for number in overdue:
+            self._waiting.drop(number)
+            self._give_up(AgentEnded(run=number, rc=None, error=_CROWDED, is_shortage=True))
 
     def _on_due(self, now: Millis, run: _Run, what: int) -> None:
         if run.gone_by_ms is not None and now >= run.gone_by_ms:

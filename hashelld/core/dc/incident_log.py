@@ -111,7 +111,9 @@ class IncidentLog:
 
     def _unlist(self, name: str) -> None:
         incident = self._lasting.pop(name, None)
-        for group in () if incident is None else _groups_of(incident):
+        if incident is None:
+            return
+        for group in _groups_of(incident):
             del self._groups[group][name]
             if not self._groups[group]:
                 del self._groups[group]

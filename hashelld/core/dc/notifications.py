@@ -221,7 +221,9 @@ class Notifications:
         return is_released
 
     def _under_way(self) -> Iterator[tuple[ResourceId, str]]:
-        for order in self._orders if self._rounds else ():
+        if not self._rounds:
+            return
+        for order in self._orders:
             action = order.action
             if _is_told(action) and action.resource in self._clones and action.node and self._is_joined(action.node):
                 yield self._clones[action.resource], _task(action)

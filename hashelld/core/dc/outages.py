@@ -264,8 +264,9 @@ class Outages:
     def _end(self, name: str, service: Service, node: NodeId, at_ms: int, *, is_found: bool) -> None:
         gap, service.gap = service.gap, None
         if gap is not None and not gap.is_planned:
-            for other in sorted(self._unstarted.keys() & self._company(name)) if self._unstarted else ():
-                self._begin(other, self._unstarted.pop(other))
+            if self._unstarted:
+                for other in sorted(self._unstarted.keys() & self._company(name)):
+                    self._begin(other, self._unstarted.pop(other))
             if name in self._dragged and self._is_recorded_for_company(name, gap, node):
                 gap = None
         self._dragged.discard(name)

@@ -180,16 +180,24 @@ class Fencer:
             out += [self._failed(now, early.asked, why)] if why else self._begin(now, early)
         return out
 
-    def on_deadline(self, now: Millis, objection: Objection) -> list[StonithOutput]:
-        """Call the devices whose delay is over, and stop those whose target is alive in a later incarnation."""
+    def _on_watchdog_deadline(self, now: Millis, objection: Objection) -> list[StonithOutput]:
+        """Record the fencings by watchdog that have ended by now, and return their results."""
+        if self._watchdog_fencing is None:
+            return []
         out: list[StonithOutput] = []
-        for done, began_ms in () if self._watchdog_fencing is None else self._watchdog_fencing.on_time(now, objection):
+        for done, began_ms in self._watchdog_fencing.on_time(now, objection):
             if done.ok:
                 self._overtake(now, done)
             self.history.add(now, done, began_ms)
             out.append(done)
-        for ended in () if self._delegates is None else self._delegates.take_ended(now):
-            out += self.on_agent_ended(now, ended, objection)
+        return out
+
+    def on_deadline(self, now: Millis, objection: Objection) -> list[StonithOutput]:
+        """Call the devices whose delay is over, and stop those whose target is alive in a later incarnation."""
+        out = self._on_watchdog_deadline(now, objection)
+        if self._delegates is not None:
+            for ended in self._delegates.take_ended(now):
+                out += self.on_agent_ended(now, ended, objection)
         for request in self._requests.values():
             if request.run is not None and request.is_pill:
                 request.unread = request.unread or self._unread(request.target)

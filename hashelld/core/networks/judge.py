@@ -251,7 +251,9 @@ class Judge:
         known = {way.address for ways in usual for way in ways}
         others = [way for way in dict.fromkeys((*self._neighbours, *self._adopted)) if way.address not in known]
         before, self._witnesses, self._missed = self._witnesses, {}, []
-        for ways in (*usual, others) if usual or self._fault else ():
+        if not usual and not self._fault:
+            return True
+        for ways in (*usual, others):
             rank = [before.get(way) or Witness(way) for way in ways]
             self._witnesses |= {one.way: one for one in rank}
             fine = [one for one in rank if one.is_fine]

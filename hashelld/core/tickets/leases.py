@@ -77,7 +77,9 @@ class Leases:
     def usable(self, now: Millis) -> frozenset[str]:
         """The tickets that are granted and not in standby. A DC may have acted on a grant before it told this node."""
         tail = self._log.tail
-        tickets = (*self._log.tickets.items(), *(() if tail is None else (tail.tickets or {}).items()))
+        tickets = list(self._log.tickets.items())
+        if tail is not None and tail.tickets:
+            tickets += tail.tickets.items()
         return frozenset(name for name, one in tickets if self.counts(now, one) and not one.is_standby)
 
     def deadline(self, now: Millis) -> Millis | None:

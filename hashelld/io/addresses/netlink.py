@@ -243,7 +243,9 @@ def gateways(version: int) -> list[Gateway]:
     found = []
     for _, body in islice(_routes(version), _ROUTES_READ):
         family, prefix, *_ = _ROUTE.unpack_from(body)
-        for index, parts in _hops(_attributes(body, _ROUTE.size)) if family == _family(version) else ():
+        if family != _family(version):
+            continue
+        for index, parts in _hops(_attributes(body, _ROUTE.size)):
             if _RTA_GATEWAY in parts:
                 found.append(Gateway(ip_address(parts[_RTA_GATEWAY]), index, prefix))
     return list(dict.fromkeys(found))

@@ -126,8 +126,9 @@ class Walk:
                 mend = _or_disable(unit, starter, f"remove {word} from {setting}= in {file}")
                 for one in self._existing(_mounts_for(word) if setting in _NEEDS_PATHS else [word]):
                     yield one, Starter(unit.name, "that dependency", mend)
-        for word in unit.mount.needs if unit.mount else ():
-            yield from ((one, starter) for one in self._existing(_mounts_for(word) if "/" in word else [word]))
+        if unit.mount:
+            for word in unit.mount.needs:
+                yield from ((one, starter) for one in self._existing(_mounts_for(word) if "/" in word else [word]))
         for command in self._units.start(unit).commands:
             for name in _started_by(command.words):
                 yield self._units.get(unit_name(name)), starter

@@ -111,8 +111,10 @@ class _Networks:
         before, self._asked = self._asked, asked
         if _basis_of_layout(asked) != _basis_of_layout(before):
             self._is_outdated, self._look_ms = True, 0
-        for judge, _ in self._watched.values() if set(asked.late) - set(before.late) else ():
-            judge.hurry(self._clock.now())  # By the time that the peer is lost, it is known who is cut off.
+        newly_late = set(asked.late) - set(before.late)
+        if newly_late:
+            for judge, _ in self._watched.values():
+                judge.hurry(self._clock.now())  # By the time that the peer is lost, it is known who is cut off.
 
     def turn(self) -> Millis | None:
         """Do what is due. Returns how long to wait; None: until something is asked."""
