@@ -94,14 +94,24 @@ def _title(item: Item, *, counts_idle: bool) -> str:
         return f"Resource Group: {item.id}{in_brackets(note)}{_flags(item)}"
     if item.kind is Kind.BUNDLE:
         return f"Container bundle set: {item.id}{_flags(item)}"
-    words = [*(["promotable"] if item.is_promotable else []), *(["unique"] if item.is_unique else [])]
+    words = []
+    if item.is_promotable:
+        words.append("promotable")
+    if item.is_unique:
+        words.append("unique")
     child = item.children[0].base_id if item.children else ""
     return f"Clone Set: {item.id} [{child}]{in_brackets(words)}{_flags(item)}"
 
 
 def _flags(item: Item) -> str:
-    words = [*(["disabled"] if item.target is Stage.STOPPED else []), *([] if item.is_managed else ["unmanaged"])]
-    return in_brackets([*words, "failure ignored"] if item.is_failure_ignored else words)
+    words = []
+    if item.target is Stage.STOPPED:
+        words.append("disabled")
+    if not item.is_managed:
+        words.append("unmanaged")
+    if item.is_failure_ignored:
+        words.append("failure ignored")
+    return in_brackets(words)
 
 
 def in_brackets(words: list[str]) -> str:

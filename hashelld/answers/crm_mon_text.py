@@ -86,7 +86,9 @@ def _warning(situation: Situation) -> str:
 
 
 def _unsupported(situation: Situation) -> Iterator[str]:
-    for found in unsupported_diagnostics(situation.cib) if situation.view.is_of_hashelld else ():
+    if not situation.view.is_of_hashelld:
+        return
+    for found in unsupported_diagnostics(situation.cib):
         yield f"* {found.message}; {found.hint}"
 
 
@@ -124,18 +126,25 @@ def _counted(count: int, what: str) -> str:
     return f"* {counted(count, what)} configured"
 
 
+def _line_for_each_node(
+    situation: Situation, nodes: list[Node], names: dict[NodeId, str], display: Display
+) -> Iterator[str]:
+    for node in nodes:
+        state = _state(situation, node)
+        features = f", feature set {FEATURE_SET}" if display.has_details and node.is_online and node.is_full else ""
+        line = f"* {_kind(node)}Node {names[node.id]}: {'online' if state == 'Online' else state}{features}"
+        if not display.is_by_node:
+            yield line
+        elif node.is_online or node.is_unclean or not display.is_brief:
+            below = [f"    {one}" for one in lines_on(situation, node, display)]
+            if below or not display.is_brief:
+                yield from (f"{line}:", "  * Resources:", *below)
+
+
 def _node_lines(situation: Situation, nodes: list[Node], names: dict[NodeId, str], display: Display) -> Iterator[str]:
     """Nodes in another state than usual have a line of their own; by node or with details, all have."""
     if display.is_by_node or display.has_details:
-        for node in nodes:
-            state = _state(situation, node)
-            features = f", feature set {FEATURE_SET}" if display.has_details and node.is_online and node.is_full else ""
-            line = f"* {_kind(node)}Node {names[node.id]}: {'online' if state == 'Online' else state}{features}"
-            if not display.is_by_node:
-                yield line
-            elif node.is_online or node.is_unclean or not display.is_brief:
-                below = [f"    {one}" for one in lines_on(situation, node, display)]
-                yield from (f"{line}:", "  * Resources:", *below) if below or not display.is_brief else ()
+        yield from _line_for_each_node(situation, nodes, names, display)
         return
     usual: dict[str, list[str]] = {"Online": [], "OFFLINE": [], "RemoteOnline": [], "RemoteOFFLINE": []}
     for node in nodes:
@@ -208,7 +217,9 @@ def _failures(situation: Situation, display: Display) -> Iterator[str]:
 def _tickets(situation: Situation) -> Iterator[str]:
     for name, ticket in tickets_of(situation).items():
         since = f' last-granted="{time}"' if (time := last_granted(ticket)) else ""
-        yield f"* {name}: {'granted' if ticket.is_granted else 'revoked'}{' [standby]' * ticket.is_standby}{since}"
+        state = "granted" if ticket.is_granted else "revoked"
+        standby = " [standby]" if ticket.is_standby else ""
+        yield f"* {name}: {state}{standby}{since}"
 
 
 def _bans(situation: Situation, display: Display, names: dict[NodeId, str]) -> Iterator[str]:

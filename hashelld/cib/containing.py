@@ -33,8 +33,10 @@ def following(cib: Cib, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
     for edit in edits:
         if isinstance(edit, Put) and isinstance(edit.object, Group | Clone | Bundle):
             into |= {child: edit.object.id for child in children_of(edit.object) if child not in before}
+    if not into:
+        return ()
     changed: list[Edit] = []
-    for found in cib.constraints if into else ():
+    for found in cib.constraints:
         if found.id not in made and names_in(found) & into.keys():
             left = redirected(found, into)
             changed.append(Delete(found.id) if left is None else Put(left))

@@ -92,8 +92,10 @@ def _lasts(cib: Cib, node: str) -> bool:
 
 def _standby_sets(cib: Cib, node: str, *, is_on: bool) -> list[AttributeSet]:
     found = cib.node(NodeId(node))
+    if found is None:
+        return []
     return [
         one
-        for one in (found.attributes if found else ())
+        for one in found.attributes
         if any(pair.name == _STANDBY and bool(parse_boolean(pair.value or "")) == is_on for pair in one.pairs)
     ]

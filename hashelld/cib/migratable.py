@@ -20,8 +20,10 @@ def migratable(cib: Cib) -> set[ResourceId]:
     defaults = [found.set for found in cib.objects if isinstance(found, Properties) and found.kind == RSC_DEFAULTS]
     is_default = _may_allow_migration(defaults)
     allowing = {found.id for found in cib.resources if is_default or _may_allow_migration(found.meta)}
+    if not allowing:
+        return set()
     names = set()
-    for found in cib.resources if allowing else ():
+    for found in cib.resources:
         around = parents_of(cib, found.id)
         if not isinstance(found, Primitive) or any(isinstance(one, Clone | Bundle) for one in around):
             continue

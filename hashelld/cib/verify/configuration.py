@@ -272,8 +272,13 @@ class _Checks:
         inner = self.verifier.objects.get(clone.child)
         members = children_of(inner) if isinstance(inner, Group) else (clone.child,)
         is_unique = parse_boolean(value_of(clone.meta, "globally-unique") or "") is True
-        wanted = "be promotable" if self.verifier.may_be_promoted(clone.id) else "have globally unique instances"
-        for member in members if is_unique or wanted == "be promotable" else ():
+        if self.verifier.may_be_promoted(clone.id):
+            wanted = "be promotable"
+        elif is_unique:
+            wanted = "have globally unique instances"
+        else:
+            return
+        for member in members:
             child = self.verifier.objects.get(member)
             agent = getattr(child, "agent", None)
             if agent is not None and agent.standard not in ("ocf", ""):

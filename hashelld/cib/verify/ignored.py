@@ -42,9 +42,10 @@ def _of_object(cib: Cib, item: Object) -> Iterator[Diagnostic]:
         # Fencing devices often have requires=nothing. They are called whether they run or not.
         pairs = (pair for pair in pairs_of(item.meta) if pair.name != "requires" or not is_device(cib, item))
         yield from _of_pairs(item, item.id, pairs, meta_attribute)
-    for operation in item.operations if isinstance(item, Primitive | Template) else ():
-        written = (*operation.options, *pairs_of(operation.meta))
-        yield from _of_pairs(item, f"{item.id} {operation.name}", written, operation_attribute)
+    if isinstance(item, Primitive | Template):
+        for operation in item.operations:
+            written = (*operation.options, *pairs_of(operation.meta))
+            yield from _of_pairs(item, f"{item.id} {operation.name}", written, operation_attribute)
 
 
 def _of_pairs(

@@ -89,10 +89,11 @@ def _check_date(verifier: Verifier, item: Object, test: DateTest) -> None:
         word = test.start or test.end or "date"
         message = f"{item.id}: a range of dates needs a start and an end, or a start and a duration"
         verifier.objection(item, "open-range", message, word, "use date gt START or date lt END")
-    for name, value in test.duration.fields if test.duration is not None else ():
-        if _WHOLE.match(value) is None:
-            message = f"{item.id}: {name}={value}, but {name} expects a whole number"
-            verifier.objection(item, "bad-date", message, value)
+    if test.duration is not None:
+        for name, value in test.duration.fields:
+            if _WHOLE.match(value) is None:
+                message = f"{item.id}: {name}={value}, but {name} expects a whole number"
+                verifier.objection(item, "bad-date", message, value)
     if test.spec is not None:
         _check_spec(verifier, item, test.spec)
 
