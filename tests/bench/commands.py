@@ -116,7 +116,7 @@ def print_figures(size: Size, figures: Figures, commits: list[str]) -> None:
         shell, daemons = ([median_of([run[at] for run in figures[row, name]]) for name in names] for at in (0, 1))
         turns = [[run[0] for run in figures[row, name]] for name in names]
         medians = (median_of(list(map(truediv, turns[0], other))) for other in turns[1:])
-        ratios = (f"{ratio:.2f}{' NOT MET' * (ratio > RATIO_MAX)}" for ratio in medians)
+        ratios = (f"{ratio:.2f} NOT MET" if ratio > RATIO_MAX else f"{ratio:.2f}" for ratio in medians)
         rows.append([row, *(f"{ms:.0f}" for ms in shell), *ratios, *(f"{ms:.0f}" for ms in daemons)])
     print_table(rows)
 

@@ -70,7 +70,9 @@ class Contender(msgspec.Struct, frozen=True):
     @property
     def needs(self) -> tuple[str, ...]:
         uses_ipaddr2 = self.kind in (HashelldPair, PacemakerPair) and self.settings.agent == IPADDR2
-        return (*self.kind.needs, "curl", *["heartbeat:IPaddr2"] * uses_ipaddr2)
+        if uses_ipaddr2:
+            return (*self.kind.needs, "curl", "heartbeat:IPaddr2")
+        return (*self.kind.needs, "curl")
 
 
 CONTENDERS = {
@@ -235,7 +237,9 @@ def contenders(names: Collection[str], commits: Collection[str]) -> Iterator[Con
     trees = compiled_trees(commits)
     for one in (CONTENDERS[name] for name in names):
         yield one
-        for commit in commits if one.kind is HashelldPair else ():
+        if one.kind is not HashelldPair:
+            continue
+        for commit in commits:
             yield Contender(f"{one.label}, {commit}", one.kind, replace(one.settings, root=trees[commit]))
 
 

@@ -157,7 +157,9 @@ class PacemakerPair(Pair, Pacemaker):
 
     def _install(self) -> None:
         super()._install()
-        for host in self.network.hosts.values() if self.settings.has_quick_token else ():
+        if not self.settings.has_quick_token:
+            return
+        for host in self.network.hosts.values():
             file = host.path("/etc/corosync/corosync.conf")
             file.write_text(file.read_text().replace(f"    token: {TOKEN_MS}\n", QUICK_TOTEM))
 

@@ -23,8 +23,10 @@ class Entry(msgspec.Struct, frozen=True):
 
 
 def read(path: Path) -> dict[str, Entry]:
+    if not path.exists():
+        return {}
     entries = {}
-    for line in path.read_bytes().splitlines() if path.exists() else ():
+    for line in path.read_bytes().splitlines():
         with suppress(ValueError, msgspec.DecodeError):  # A line that was cut off counts as not run.
             entry = msgspec.json.decode(line, type=Entry)
             entries[entry.name] = entry

@@ -116,7 +116,9 @@ class _Dice(Random):
         code = self.choice([7, 7, 9 if role == "Promoted" else 1, 1, self.choice([2, 5, 6])])
         if code == 6 and self._on_fail[name] == "fence":
             code = 2  # Fencing erases the fatal failure, and Pacemaker notices that only with its next plan.
-        steps = [f"break {name} {role} {code}", *["start"] * (self._on_fail[name] == "fence")]
+        steps = [f"break {name} {role} {code}"]
+        if self._on_fail[name] == "fence":
+            steps.append("start")
         if self._on_fail[name] in ("ignore", "block"):
             steps.append("repair")
         chances = {"restart": 0.4, "demote": 1.0}  # Without a cleanup, Pacemaker would miss the next failure.
@@ -130,7 +132,8 @@ class _Dice(Random):
         code = self.choice([1, 1, 5, 6]) if action == "start" else 1
         top = next(top for top in (name, "dbs%", "locks%", "both%") if top in self._tops)
         steps = [f"fail {name} {where} {action} {code} once", f"hashell resource stop {top}"]
-        steps += ["start"] * (action in ("stop", "demote"))
+        if action in ("stop", "demote"):
+            steps.append("start")
         return [
             *steps,
             f"hashell resource start {top}",
@@ -168,7 +171,7 @@ class _Dice(Random):
         ])  # fmt: skip
         name, role = self._any()
         is_harmless = self._on_fail[name] in ("restart", "stop")
-        return [begin, *self._maybe(f"break {name} {role} 7", 0.5 * is_harmless), end]
+        return [begin, *self._maybe(f"break {name} {role} 7", 0.5 if is_harmless else 0), end]
 
     def _refresh(self) -> list[str]:
         return [f"hashell resource refresh {self.choice(['', _whole(self._any()[0])])}".strip()]

@@ -83,7 +83,7 @@ def test_a_missing_extra_or_misplaced_call_is_found(ours):
 )
 def test_only_a_required_order_counts(first, then, is_required):
     kinds = [one.kind for one in differences(trace(*calls(f"{first}, {then}")), trace(*calls(first, then)))]
-    assert kinds == ["order"] * is_required
+    assert kinds == (["order"] if is_required else [])
 
 
 def test_the_numbers_of_anonymous_instances_are_chance_but_their_nodes_are_not():

@@ -34,7 +34,8 @@ def test_a_promise_is_stored_with_its_vote(number: int, voted: NodeId | None, dc
     node = LogRig("13|")
     node.state.accept(epoch(3))
     node.state.promise(number, voted)
-    assert [(write.promised, write.voted) for write in node.take().writes] == [(number, voted)] * is_written
+    written = [(number, voted)] if is_written else []
+    assert [(write.promised, write.voted) for write in node.take().writes] == written
     assert (node.state.epoch, node.state.highest) == (Epoch(number, dc), number)
 
 

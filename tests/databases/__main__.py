@@ -65,7 +65,8 @@ def run_day(kind: type[Database], software: type[Stack], number: int, options: a
             for done, story in _random(day, seed, options.random) if options.random else _planned(day, options):
                 results.append(done)
                 load.append(os.getloadavg()[0])
-                _tell(f"{title}: {len(results)}. {done}" + f" ({story})" * bool(story))
+                remark = f" ({story})" if story else ""
+                _tell(f"{title}: {len(results)}. {done}{remark}")
                 if options.timeline and software is HashelldLab:
                     _tell(day.timeline())
     except (AssertionError, subprocess.SubprocessError) as failure:

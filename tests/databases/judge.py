@@ -37,7 +37,9 @@ def check_rows(acknowledged: Iterable[Write], rows: set[int], node: str) -> None
     """Every acknowledged row must be there. A row whose answer the client never got may be there or not."""
     lost = [write.row for write in acknowledged if write.row not in rows]
     if lost:
-        shown = ", ".join(map(str, lost[:SHOWN_MAX])) + " …" * (len(lost) > SHOWN_MAX)
+        shown = ", ".join(map(str, lost[:SHOWN_MAX]))
+        if len(lost) > SHOWN_MAX:
+            shown += " …"
         raise Broken(f"acknowledged rows are missing on {node}: {shown} ({len(lost)} in all)")
 
 

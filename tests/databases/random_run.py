@@ -75,8 +75,11 @@ class RandomRun:
             self._note(f"fenced {', '.join(fenced)}")
         self._fenced_before += len(fenced)
         self._may_be_fenced.clear()
-        name = event.accident.cause.__name__.replace("_", "-") + "-standby" * (not event.accident.hits_primary)
-        name += "-and-more" * (event.further is not None)
+        name = event.accident.cause.__name__.replace("_", "-")
+        if not event.accident.hits_primary:
+            name += "-standby"
+        if event.further is not None:
+            name += "-and-more"
         wait_s, took_s = longest_wait(self.day.client.writes[:], began), time.monotonic() - began
         result = Result(name, round(wait_s, 2), round(took_s, 1), len(self._writes()), self.day.primary)
         return result, "; ".join(self._story)
@@ -144,7 +147,8 @@ class RandomRun:
 
     def _type(self, command: str) -> None:
         ran = self.stack.shell(self.day.primary, "--yes", *shlex.split(command))
-        self._note(f"typed '{command}'" + f" (exit code {ran.code})" * bool(ran.code))
+        failure = f" (exit code {ran.code})" if ran.code else ""
+        self._note(f"typed '{command}'{failure}")
         print(ran.out, ran.err, flush=True)
 
     def _wait(self, condition: Callable[[], object], what: str, limit_s: float = LIMIT_S) -> None:
@@ -155,7 +159,8 @@ class RandomRun:
         if self.day.servers.rivals or self.day.addresses.most_at_once() > 1:
             raise Broken(f"there were two primaries, or two hosts with the address: {self.day.servers.rivals}")
         for node, count in Counter(self.stack.fenced[self._fenced_before :]).items():
-            if count > FENCINGS_MAX * (node in self._may_be_fenced):
+            allowed = FENCINGS_MAX if node in self._may_be_fenced else 0
+            if count > allowed:
                 raise Broken(f"{node} was fenced {'without need' if count == 1 else f'{count} times'}")
         for node in self.stack.names:
             if not self.stack[node].pid and not any(node in cause.unpowered for cause in self._causes):

@@ -116,8 +116,10 @@ def lose(cluster: LoopbackCluster, name: str) -> None:
 
 def notifications(log: Path, kind: str, operation: str) -> list[dict[str, str]]:
     """The notifications of one kind: the notified node as `by`, and the lists of nodes."""
+    if not log.exists():
+        return []
     found = []
-    for line in log.read_text().splitlines() if log.exists() else ():
+    for line in log.read_text().splitlines():
         by, _instance, what, of, *lists = line.split()
         if (what, of) == (kind, operation):
             found.append({"by": by} | dict(words.split("=") for words in lists))

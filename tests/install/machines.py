@@ -95,10 +95,11 @@ class Machine(Host):
 
     def kill(self) -> None:
         super().kill()
-        for group in sorted(self._cgroup.rglob("*"), reverse=True) if self._cgroup.exists() else ():
-            if group.is_dir():
-                with suppress(OSError):
-                    group.rmdir()
+        if self._cgroup.exists():
+            for group in sorted(self._cgroup.rglob("*"), reverse=True):
+                if group.is_dir():
+                    with suppress(OSError):
+                        group.rmdir()
         with suppress(OSError):
             self._cgroup.rmdir()
 

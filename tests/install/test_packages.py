@@ -147,7 +147,9 @@ def test_the_debian_package(memory: Path, bare: Debian) -> None:
         host.boot()
         host.run("sh", "-c", f"apt-get install -q -y /root/hashell_{__version__}_*.deb {PACKAGES}").ok()
         for path in BROUGHT:
-            path = path.replace("site-functions", "vendor-completions") + ".gz" * path.startswith("share/man")
+            path = path.replace("site-functions", "vendor-completions")
+            if path.startswith("share/man"):
+                path += ".gz"
             host.run("test", "-f", f"/usr/{path}").ok()
         host.run("/usr/lib/hashell/bin/python3", "-P", "-c", AS_LIBRARY).ok()
         host.run("sh", "-c", f"cd / && {DEMO}", limit_s=BUILD_LIMIT_S).ok()

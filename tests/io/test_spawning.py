@@ -26,7 +26,8 @@ def has_pidfds() -> bool:
     return True
 
 
-WATCHING = pytest.mark.parametrize("look", [watch, watch_with_thread, *[open_pidfd] * has_pidfds()])
+LOOKS = [watch, watch_with_thread, open_pidfd] if has_pidfds() else [watch, watch_with_thread]
+WATCHING = pytest.mark.parametrize("look", LOOKS)
 
 
 def output_of(folder: Path, argv: tuple[str, ...], environment: dict[str, str]) -> tuple[int, bytes]:

@@ -83,11 +83,12 @@ def lines_of_program(name: str) -> Iterator[Line]:
         for command, option, source in product(known.commands, inputs, (HUGE, "-")):
             if known.takes(command, option):
                 value = (source,) if option not in known.flags else ()
-                before = (
-                    ()
-                    if command in (option, known.usual)
-                    else (known.shown(command), *[SMALL] * (command in known.valued))
-                )
+                if command in (option, known.usual):
+                    before = ()
+                elif command in known.valued:
+                    before = (known.shown(command), SMALL)
+                else:
+                    before = (known.shown(command),)
                 yield (*before, known.shown(option), *value)
 
 

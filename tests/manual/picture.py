@@ -85,7 +85,10 @@ def _html(cell: Char) -> str:
     if cell.reverse:
         text, background = background, text
     style = f"display: inline-block; width: 9px; color: {text}; background: {background}"
-    style += "; font-weight: bold" * cell.bold + "; text-decoration: underline" * cell.underscore
+    if cell.bold:
+        style += "; font-weight: bold"
+    if cell.underscore:
+        style += "; text-decoration: underline"
     return f'<span style="{style}">{escape(cell.data)}</span>'
 
 

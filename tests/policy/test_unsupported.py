@@ -89,7 +89,7 @@ TEMPLATE = "rsc_template t Filesystem params fstype=gfs2\n"
     ],
 )
 def test_every_value_that_a_parameter_may_have_counts(text: str, is_blocked: bool) -> None:
-    assert list(obstacles(configuration(text))) == ["it"] * is_blocked
+    assert list(obstacles(configuration(text))) == (["it"] if is_blocked else [])
 
 
 @pytest.mark.parametrize(
@@ -105,7 +105,7 @@ def test_every_value_that_a_parameter_may_have_counts(text: str, is_blocked: boo
 )
 def test_the_options_of_clustermon_decide(options: str, advice: str) -> None:
     found = obstacles(configuration(f'primitive it ocf:pacemaker:ClusterMon params extra_options="{options}"'))
-    assert [advice in text for text in found.values()] == [True] * bool(advice)
+    assert [advice in text for text in found.values()] == ([True] if advice else [])
 
 
 def test_the_table_has_each_option_that_crm_mon_does_not_offer() -> None:

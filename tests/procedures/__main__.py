@@ -47,7 +47,8 @@ def _run(case: Case, *, keeps: bool) -> int | None:
         print(f"FAILED {case}: see {folder}/*.txt\n{str(failure)[-600:]}", flush=True)
         return None
     shutil.rmtree(folder / "net" if keeps else folder)
-    print(f"passed {case}: {count} interruptions, {time.monotonic() - began:.0f} s", *[folder] * keeps, flush=True)
+    passed = f"passed {case}: {count} interruptions, {time.monotonic() - began:.0f} s"
+    print(f"{passed} {folder}" if keeps else passed, flush=True)
     return count
 
 

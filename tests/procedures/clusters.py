@@ -45,10 +45,13 @@ def init_words(site: Site, cluster: Cluster) -> tuple[str, ...]:
 def found(site: Site, cluster: Cluster) -> None:
     """Make the cluster, with fencing and with a service on node2 that needs a secret."""
     site.carry_out(*init_words(site, cluster))
-    site.members += [EXTRA] * (cluster is Cluster.REMOTE)
-    site.arbiter = EXTRA * (cluster is Cluster.ARBITER)
+    if cluster is Cluster.REMOTE:
+        site.members += [EXTRA]
+    site.arbiter = EXTRA if cluster is Cluster.ARBITER else ""
     site.await_whole()
-    site.configure(FENCING * (cluster is not Cluster.SBD) + SERVICE + NEEDS_TICKET * (cluster is Cluster.TICKET), HERE)
+    fencing = "" if cluster is Cluster.SBD else FENCING
+    ticket = NEEDS_TICKET if cluster is Cluster.TICKET else ""
+    site.configure(fencing + SERVICE + ticket, HERE)
     site.give("--wait", "resource", "secret", "app", "stash", "password").ok()
     if cluster is Cluster.DISK:
         site.carry_out("cluster", "quorum", "set", "disk", str(site.shared / "quorum-disk"), is_shown=True)

@@ -41,7 +41,7 @@ CASES = tuple(
 
 def walk(case: Case, folder: Path) -> int:
     """Run a case on new machines, and return the number of interruptions."""
-    names = (*case.cluster.hosts, *[NEW] * (case.procedure in WITH_NEW_MACHINE))
+    names = (*case.cluster.hosts, NEW) if case.procedure in WITH_NEW_MACHINE else case.cluster.hosts
     with loop_devices(folder, len(DISKS)) as devices, Site(folder, names, devices) as site:
         site.interruption = SIGNALS[case.interruption] if case.procedure == "init" else None
         found(site, case.cluster)
@@ -54,7 +54,7 @@ def walk(case: Case, folder: Path) -> int:
 def walk_beside(procedure: str, trouble: str, folder: Path, *, is_refused: bool) -> None:
     """Run a procedure beside a trouble on the administrator's node. With the slow start, it also gets SIGHUP."""
     cluster = Cluster.TICKET
-    names = (*cluster.hosts, *[NEW] * (procedure in WITH_NEW_MACHINE))
+    names = (*cluster.hosts, NEW) if procedure in WITH_NEW_MACHINE else cluster.hosts
     hang_up = signal.SIGHUP if trouble == SLOW_START else None
     with loop_devices(folder, len(DISKS)) as devices, Site(folder, names, devices) as site:
         site.interruption = hang_up if procedure == "init" else None

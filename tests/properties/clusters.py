@@ -98,7 +98,8 @@ def clusters(draw: st.DrawFn, *themes: Theme, is_healthy: bool = False) -> Clust
 def _hosts(draw: st.DrawFn, *, has_device: bool) -> tuple[Host, ...]:
     # Two to four nodes, the first of them online. None is lost when fencing is off.
     moods = [*[Mood.ONLINE] * 6, Mood.STANDBY, Mood.OFFLINE, Mood.MAINTENANCE, Mood.LEAVING]
-    moods += [Mood.UNCLEAN] * has_device
+    if has_device:
+        moods.append(Mood.UNCLEAN)
     others = st.sampled_from(moods)
     zones = st.sampled_from(["", "east", "west"])
     count = draw(st.integers(2, 4))
@@ -257,7 +258,9 @@ class _Generator:
             if host.name not in at:
                 choices += FAILED_ELSEWHERE
             else:
-                choices += FAILED_HERE + FAILED_WATCHED * is_watched
+                choices += FAILED_HERE
+                if is_watched:
+                    choices += FAILED_WATCHED
         return self._pick(choices)
 
     def _group(self, name: str, first: int) -> Group:

@@ -48,7 +48,9 @@ def ask(text: str) -> Verdict | None:
     placement: Placement = Counter()
     for resource in root.iterfind("revised_cluster_status/resources//resource"):
         role = resource.get("role", "")
-        for node in resource.iter("node") if role != "Stopped" else ():
+        if role == "Stopped":
+            continue
+        for node in resource.iter("node"):
             placement[resource.get("id", ""), node.get("name", ""), _ROLES.get(role, role)] += 1
     nodes = root.iterfind("revised_cluster_status/nodes/node")
     unclean = frozenset(node.get("name", "") for node in nodes if node.get("unclean") == "true")

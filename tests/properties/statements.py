@@ -282,7 +282,9 @@ def alerts(draw):
         unknown=draw(unknowns),
     )
     order = ["attributes"] * len(found.params) + ["meta"] * len(found.meta)
-    order += ["select"] * bool(select) + ["to"] * len(found.recipients)
+    if select:
+        order.append("select")
+    order += ["to"] * len(found.recipients)
     return Alert(**{**_fields(found), "layout": layout_of(draw(st.permutations(order)))})
 
 

@@ -65,6 +65,7 @@ def answers(connect: Callable[[], Client], restore: Callable[[], None]) -> Itera
 
 
 def _adapted(line: str, folder: str) -> str:
-    for old, new in () if INIT in line else NAMES.items():
-        line = line.replace(old, new)
+    if INIT not in line:
+        for old, new in NAMES.items():
+            line = line.replace(old, new)
     return line.replace("{tmp}", folder)

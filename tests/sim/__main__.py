@@ -63,6 +63,16 @@ def _together(options: argparse.Namespace) -> int:
     return search.report(verdicts, wishes, is_single=is_single, has_traces=options.trace)
 
 
+def _flags(options: argparse.Namespace) -> str:
+    """The options that are needed to repeat a basic run."""
+    flags = ""
+    if options.hostile:
+        flags += " --hostile"
+    if options.replans:
+        flags += " --replans"
+    return flags
+
+
 def _basic(options: argparse.Namespace) -> int:
     jobs: Iterator[Job] = (job for seed in count(options.seed) for job in _jobs(seed, options))
     if options.minutes is None:
@@ -79,7 +89,7 @@ def _basic(options: argparse.Namespace) -> int:
     has_reforms = False if options.no_reforms else None
     kind = {"is_hostile": options.hostile, "is_replanned": options.replans}
     run = partial(run_seed, has_reforms=has_reforms, verbose=options.verbose, **kind)
-    flags = " --hostile" * options.hostile + " --replans" * options.replans
+    flags = _flags(options)
     if options.feature is not None:
         run, flags = partial(_run_with, options.feature, verbose=options.verbose), f" --with {options.feature}"
     is_pooled = not is_single and not options.verbose

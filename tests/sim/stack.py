@@ -158,7 +158,11 @@ class Stack:
         return plain + ordered([(tie.first.name, tie.then.name) for tie in in_sets])
 
     def _colocations(self) -> list[str]:
-        pairs = [(tie.then.name, tie.first.name + ":Promoted" * tie.is_promotion) for tie in self.ties if tie.is_near]
+        pairs = []
+        for tie in self.ties:
+            if tie.is_near:
+                role = ":Promoted" if tie.is_promotion else ""
+                pairs.append((tie.then.name, tie.first.name + role))
         return gathered(pairs) if self.has_sets else [" ".join(pair) for pair in pairs]
 
     def _lines(self, unit: Unit) -> list[str]:
@@ -171,7 +175,8 @@ class Stack:
             lines.append(f"group {child} {' '.join(unit.parts)}{own}")
         if unit.is_clone:
             roles = f" promotable=true promoted-max={unit.promoted_max}" if unit.promoted_max else ""
-            roles += " notify=true" * unit.notifies
+            if unit.notifies:
+                roles += " notify=true"
             interleave = str(unit.is_interleaved).lower()
             lines.append(f"clone {unit.name} {child} meta interleave={interleave}{roles}{role}")
         return lines

@@ -82,7 +82,11 @@ def test_timeouts_and_retries(params, properties, timeout_ms, tries):
 def steps(operation: str, *agents: str, **params: str) -> list[str]:
     devices = [device(f"d{n}", agent=Agent("stonith", "", agent), **params) for n, agent in enumerate(agents)]
     found = tuple(one for (one,) in levels_for(cib(*devices), TARGET))
-    return [f"{s.operation} {s.device.id}{'?' * s.is_afterwards}" for s in steps_of(found, operation)]
+    texts = []
+    for step in steps_of(found, operation):
+        mark = "?" if step.is_afterwards else ""
+        texts.append(f"{step.operation} {step.device.id}{mark}")
+    return texts
 
 
 @pytest.mark.parametrize(

@@ -107,7 +107,9 @@ class Side(Stack):
         """The hosts that have each address or route, beside their own."""
         found: dict[str, tuple[str, ...]] = {}
         for name in self.names:
-            for held in _held(self[name]) if self[name].pid else ():
+            if not self[name].pid:
+                continue
+            for held in _held(self[name]):
                 found[held] = (*found.get(held, ()), name)
         return found
 

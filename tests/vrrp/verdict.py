@@ -68,7 +68,9 @@ class Verdict(msgspec.Struct, frozen=True):
             new = self.imported.seen.get(event, old)
             expected = {name for name in self.habit.differs if DIFFERENCES[name].applies(event, old, new)}
             missing -= expected
-            for part in () if expected else Seen.__struct_fields__:
+            if expected:
+                continue
+            for part in Seen.__struct_fields__:
                 if getattr(old, part) != getattr(new, part):
                     yield f"{event}: {part}\n    keepalived: {getattr(old, part)}\n    imported:   {getattr(new, part)}"
         yield from (f"the expected difference '{name}' did not show" for name in sorted(missing))

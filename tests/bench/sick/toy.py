@@ -84,7 +84,9 @@ systemd-tmpfiles --create toy.conf
 
 def misbehave(resource: str, action: str, script: str, *, once: bool = False) -> str:
     """Return a script after which the agent begins this action with another script."""
-    return f"""echo '{'rm "$hook"; ' * once}{script}' >{FOLDER}/{resource}.{action}"""
+    if once:
+        script = f'rm "$hook"; {script}'
+    return f"""echo '{script}' >{FOLDER}/{resource}.{action}"""
 
 
 def by_hand(action: str) -> str:

@@ -259,7 +259,7 @@ def test_a_node_that_lost_data_votes_again_after_its_removal_and_addition(
 ) -> None:
     node = Follower(log, dict(enumerate(map(reform, electorates.split()), 2)), may_vote=False)
     effects = node.append(message)
-    assert (node.state.may_vote, stored_votes(effects)) == (may_vote, [True] * may_vote)
+    assert (node.state.may_vote, stored_votes(effects)) == (may_vote, [True] if may_vote else [])
 
 
 def test_a_node_that_is_added_again_does_not_wait_for_other_entries_to_be_acknowledged() -> None:

@@ -65,7 +65,7 @@ class Wire:
                 "eth1",
                 ("vip",),
                 ping_nodes,
-                (Way(GATEWAY),) * has_gateway,
+                (Way(GATEWAY),) if has_gateway else (),
                 tuple(Way(peer) for peer in self.names if peer != name and has_links),
             )
             for name in self.names
@@ -134,7 +134,7 @@ class Wire:
         judge.on_round(self.now, self._answers[name], Received(packets, packets * PACKET_BYTES))
         if judge.needs_neighbours:
             judge.on_neighbours(
-                own=self.neighbours.get(name, []) * judge.needs_table,
+                own=self.neighbours.get(name, []) if judge.needs_table else [],
                 clients=self.clients.get(name, []),
                 of_peers=[Way(one) for peer in judge.peers for one in peer.neighbours],
                 clients_of_peers=[Way(one) for peer in judge.peers for one in peer.clients],

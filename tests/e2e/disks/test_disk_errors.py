@@ -46,7 +46,8 @@ def idle(
     """A cluster, the node that runs db without a monitor, and the disk that holds its "state" or its "shell"."""
     with ExitStack() as stack:
         disks = {name: stack.enter_context(small_disk(folder / f"disk-{name}", kind)) for name in names}
-        cluster = stack.enter_context(cluster_in(folder, names, "two_node = true" * (len(names) == 2), **timers))
+        quorum = "two_node = true" if len(names) == 2 else ""
+        cluster = stack.enter_context(cluster_in(folder, names, quorum, **timers))
         for name, disk in disks.items():
             cluster[name].prefix = disk.prefix
             if "state" in holds:

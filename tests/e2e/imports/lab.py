@@ -117,10 +117,13 @@ class OldPair(NewMachines):
 
     def managers(self) -> list[str]:
         """The clusters that may start and stop something now."""
-        found = [self.program] * any(self[name].pids_of(self.program) for name in NAMES)
+        found = []
+        if any(self[name].pids_of(self.program) for name in NAMES):
+            found.append(self.program)
         if self.status("node1") is not None:
             shown = self.shell("node1", "configure", "show").out
-            found += ["hashelld"] * ("primitive" in shown and "maintenance-mode=true" not in shown)
+            if "primitive" in shown and "maintenance-mode=true" not in shown:
+                found.append("hashelld")
         return found
 
     def assert_old_alone(self, node: str = "node1") -> None:

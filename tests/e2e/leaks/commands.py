@@ -182,7 +182,9 @@ def pcs_lines() -> Iterator[tuple[Row, list[list[str]]]]:
         if row.path not in seen:
             yield row, [*steps, last.split()]
         seen.add(row.path)
-        for option in re.findall(r"\[(--full|--all|--output-format=json)\]", line) if _reads(row) else ():
+        if not _reads(row):
+            continue
+        for option in re.findall(r"\[(--full|--all|--output-format=json)\]", line):
             for form in ("json", "cmd") if option.endswith("json") else ("json",):
                 yield (
                     row,

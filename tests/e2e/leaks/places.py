@@ -111,7 +111,9 @@ def places_of(root: object, marks: Marks) -> Iterator[Place]:
             if re.search(r"\bstr\b", shape) or shape.strip("[]") in ("AttributeSet", "NvPair"):
                 yield Place(name, cls, partial(_marked, field.name, _planter(shape, name, marks)))
         fields = {field.name for field in kind.fields}
-        for naming in fields & {"name", "attribute"} if "value" in fields else ():
+        if "value" not in fields:
+            continue
+        for naming in fields & {"name", "attribute"}:
             name = f"{cls.__name__}.value of a password"
             named = {naming: "db_password", "value": marks.secret(name)}
             yield Place(name, cls, partial(replace, **named), is_last=True)

@@ -101,7 +101,8 @@ def running(
 ) -> Iterator[Lab]:
     """node1 has the address, and a fencing delay protects it. `roots` has the source trees of other releases."""
     with FaultyNetwork(folder / "net", names, wiring) as network, Rack(folder / "rack", network) as rack:
-        quorum = quorum or "two_node = true" * (names == PAIR)
+        if not quorum and names == PAIR:
+            quorum = "two_node = true"
         for host in network.hosts.values():
             host.write("/etc/hashell/hashelld.toml", file_of(host, network.hosts, quorum, timers))
             host.boot()

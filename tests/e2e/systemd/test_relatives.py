@@ -220,7 +220,8 @@ def test_only_a_persistent_timer_repeats_its_job(lab: HashelldLab, is_cured: boo
     everywhere(lab, "rm -f /run/jobs && mkdir -p /var/lib/systemd/timers")
     lab.run("node2", "touch", "-d", "2 days ago", "/var/lib/systemd/timers/stamp-job.timer").ok()
     hour = (int(lab.run("node1", "date", "+%H").out) + 12) % 24
-    drop_in(lab, "job.timer", f"[Timer]\nOnCalendar={hour}:00\n" + "Persistent=false\n" * is_cured)
+    cure = "Persistent=false\n" if is_cured else ""
+    drop_in(lab, "job.timer", f"[Timer]\nOnCalendar={hour}:00\n{cure}")
     assert kinds(add(lab, "job.timer")) == ([] if is_cured else ["repeats"])
     move(lab, "job.timer")
     if is_cured:

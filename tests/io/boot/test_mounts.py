@@ -113,7 +113,8 @@ def test_noauto_does_not_hold_against_a_unit_or_a_script_that_asks_for_the_mount
 )
 def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, line: str, is_mounted: bool) -> None:
     tree.write("/etc/fstab", f"/dev/sdb1 /srv/shared ext4 noauto 0 0\n{line}\n")
-    assert [one.name for one in tree.starters(FS)] == [f"the mount of {line.split()[0]} in /etc/fstab"] * is_mounted
+    starters = [f"the mount of {line.split()[0]} in /etc/fstab"] if is_mounted else []
+    assert [one.name for one in tree.starters(FS)] == starters
 
 
 @pytest.mark.parametrize(
@@ -132,7 +133,7 @@ def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, li
 def test_a_unit_runs_mount(disks: Tree, setting: str, is_mounted: bool) -> None:
     disks.write("/etc/fstab", "/dev/sdb1 /mnt ext4 noauto 0 0\n")
     disks.enable("app.service", setting)
-    assert disks.mends(FS) == ["run systemctl disable app.service"] * is_mounted
+    assert disks.mends(FS) == (["run systemctl disable app.service"] if is_mounted else [])
 
 
 def test_a_unit_needs_the_mount_of_its_working_directory(tree: Tree) -> None:

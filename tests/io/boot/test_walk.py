@@ -106,7 +106,7 @@ def test_nobody_is_advised_to_disable_the_cluster(tree: Tree) -> None:
 def test_a_restart_of_what_is_active_starts_nothing(tree: Tree, script: str, *, starts: bool) -> None:
     tree.write(f"{PACKAGED}/app.service", APP)
     tree.enable("renew.service", f"ExecStart=/bin/sh -c '{script}'")
-    assert tree.mends("systemd:app") == ["run systemctl disable renew.service"] * starts
+    assert tree.mends("systemd:app") == (["run systemctl disable renew.service"] if starts else [])
 
 
 def test_a_socket_or_a_timer_starts_its_service(tree: Tree) -> None:

@@ -168,7 +168,9 @@ class FaultyNetwork(Network):
         The call does not wait for that. The last host returns first, and the gateway last.
         """
         groups = [self._ports(name, everywhere) for name in reversed(self.hosts)]
-        groups += [[CLIENT_PORT], *[[GATEWAY_PORT]] * self.wiring.has_gateway]
+        groups.append([CLIENT_PORT])
+        if self.wiring.has_gateway:
+            groups.append([GATEWAY_PORT])
         carriers, silences = [*map(self._unplug, groups)], [*map(self._silence, groups)]
         steps: list[Step] = [(lambda: None, dark_s), *((repair, PORT_AFTER_PORT_S) for repair in carriers)]
         steps += [(lambda: None, max(0.0, silent_s - PORT_AFTER_PORT_S * len(groups)))]

@@ -66,7 +66,8 @@ def file_of(
     lines += [f'{timer} = "{span}"' for timer, span in timers.items()]
     for other in hosts.values():
         lines += ["[[nodes]]", f'name = "{other.name}"', f"addresses = {json.dumps(other.links)}"]
-        lines += ["arbiter = true"] * (other.name == arbiter)
+        if other.name == arbiter:
+            lines.append("arbiter = true")
     return "\n".join([*lines, "[quorum]", quorum, ""])
 
 

@@ -123,7 +123,9 @@ class Patroni(Stack):
         self._signal(host, "etcd", signal.SIGKILL)
 
     def _signal(self, host: Host, program: str, number: int) -> None:
-        for pid in host.pids_of(program) if host.pid else ():
+        if not host.pid:
+            return
+        for pid in host.pids_of(program):
             os.kill(pid, number)
 
     def _is_idle(self, online: tuple[str, ...]) -> bool:

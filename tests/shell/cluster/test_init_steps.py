@@ -52,10 +52,13 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
 def test_the_port_is_tried_later_on_a_machine_that_gets_python_with_hashell(tmp_path: Path, has_python: bool) -> None:
     checked = FACTS + fact("task") + fact("checked", 0)
     tried = fact("python") + fact("tried", "")
-    shell = shell_with(here=checked + tried, there=checked + tried * has_python)
+    shell = shell_with(here=checked + tried, there=checked + tried if has_python else checked)
     carry_out(shell.session, plan_in(tmp_path), None)
     names = [name for way, name, _ in shell.programs.scripts if way == "10.0.0.2"]
-    assert names == ["nothing", "facts", *["firewall"] * (not has_python), "join", "service"]
+    if has_python:
+        assert names == ["nothing", "facts", "join", "service"]
+    else:
+        assert names == ["nothing", "facts", "firewall", "join", "service"]
 
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:

@@ -65,7 +65,7 @@ def test_other_cases_get_their_command(node: str, advice: str) -> None:
 )
 def test_the_machine_has_to_be_free(facts: Facts, host: str, obstacle: str) -> None:
     found = list(checks.of_machine(MEMBERS[1], facts, host, file_of("node1")))
-    assert [obstacle in one for one in found] == [True] * bool(obstacle)
+    assert [obstacle in one for one in found] == ([True] if obstacle else [])
 
 
 def test_a_node_is_back_only_with_its_vote() -> None:

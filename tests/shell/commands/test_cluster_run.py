@@ -30,7 +30,7 @@ def test_daemons_are_started_and_enabled_on_any_node(verb: str) -> None:
     shell.run(f"cluster {verb} node2")
     shell.run(f"cluster {verb} --all")
     assert [where for where, _ in ran(shell)] == ["here", "node2", "here", "node2", "node3"]
-    made = "/etc/systemd/system/hashelld.service" * (verb != "disable")
+    made = "" if verb == "disable" else "/etc/systemd/system/hashelld.service"
     assert {(one["verbs"], one["unit"], one["unit_file"]) for _, one in ran(shell)} == {
         (verb, "hashelld.service", made)
     }

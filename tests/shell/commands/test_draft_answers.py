@@ -27,7 +27,9 @@ CHANGES = {
 def test_the_answer_names_the_draft_once(path, is_inside, furnished, tmp_path):
     (tmp_path / "new.crm").write_text("primitive new ocf:test:Dummy\n")
     *before, line = CHANGES[path]
-    for each in (*before, *["configure"] * is_inside):
+    if is_inside:
+        before.append("configure")
+    for each in before:
         run_line(furnished.session, each)
     cib, serial = furnished.session.cib(), furnished.client.serial
     text = furnished.run(line.replace("{tmp}", str(tmp_path))).text

@@ -45,7 +45,8 @@ def prompt_of(session: Session) -> str:
     watch = Watch(session.live_client.another, lambda: None)
     watch.on_connected(session.client)
     _style, mark = prompt_state(watch.report, trouble=watch.trouble)
-    return f"hashell({watch.cluster}/{watch.status.node}{mark}){session.level}{'*' * session.is_dirty}#"
+    star = "*" if session.is_dirty else ""
+    return f"hashell({watch.cluster}/{watch.status.node}{mark}){session.level}{star}#"
 
 
 def lines_of(text: str) -> list[str]:

@@ -67,7 +67,8 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
         else:  # The cluster in memory has other agents.
             is_forced = line.startswith(("script run", "resource param", "configure primitive"))
             is_forced &= "ocf:hashell:" not in line
-            run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + " --force" * is_forced)
+            force = " --force" if is_forced else ""
+            run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + force)
 
 
 @pytest.mark.needs("heartbeat:VirtualDomain")

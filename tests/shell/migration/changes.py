@@ -82,7 +82,9 @@ class Trial:
         yield from self.original.errors
         if SECRET in _said(self.original):
             yield "a password is shown"
-        for name, text in self._texts.items() if not self.original.errors else ():
+        if self.original.errors:
+            return
+        for name, text in self._texts.items():
             is_xml = text.lstrip().startswith("<")
             for piece in _xml_pieces(text) if is_xml else self._line_pieces(name, text):
                 if complaint := self._judged(name, piece):
@@ -136,10 +138,13 @@ class Trial:
             entries = [word for word, _ in _entries(self.original, name, number)]
             if words:
                 yield Piece(number, "", _blank(text, start, start + len(line)), _changed(text, words))
-            for at, word in enumerate(words if len(entries) > 1 else ()):
-                if at and word[0] in entries:
-                    option = [word, *(value for value in words[at + 1 : at + 2] if value[0] not in entries)]
-                    yield Piece(number, word[0], _blank(text, word.start(), option[-1].end()), _changed(text, option))
+            if len(entries) > 1:
+                for at, word in enumerate(words):
+                    if at and word[0] in entries:
+                        option = [word, *(value for value in words[at + 1 : at + 2] if value[0] not in entries)]
+                        yield Piece(
+                            number, word[0], _blank(text, word.start(), option[-1].end()), _changed(text, option)
+                        )
             start += len(line)
 
 

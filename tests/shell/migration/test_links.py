@@ -33,11 +33,14 @@ HOSTS = {
 
 def printed(*lines: str) -> str:
     """What `ip` prints for `INTERFACE ADDRESS [FLAG]`; a route is passed on."""
-    rows = (line.split() for line in lines)
-    return "".join(
-        f"{' '.join(row)}\n" if "via" in row else f"2: {row[0]}    inet{'6' * (':' in row[1])} {' '.join(row[1:])}\n"
-        for row in rows
-    )
+    printed = ""
+    for row in (line.split() for line in lines):
+        if "via" in row:
+            printed += f"{' '.join(row)}\n"
+        else:
+            family = "inet6" if ":" in row[1] else "inet"
+            printed += f"2: {row[0]}    {family} {' '.join(row[1:])}\n"
+    return printed
 
 
 def usual(at: int, *more: str) -> str:

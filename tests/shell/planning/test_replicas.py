@@ -32,7 +32,8 @@ class Kind(msgspec.Struct, frozen=True):
     more: str = ""
 
     def text(self, *scores: str) -> str:
-        nodes = (f"node {n} {f'attributes master-db={s}' * bool(s)}\n" for n, s in zip(NODES, scores, strict=True))
+        attributes = (f"attributes master-db={score}" if score else "" for score in scores)
+        nodes = (f"node {node} {text}\n" for node, text in zip(NODES, attributes, strict=True))
         return f"""{"".join(nodes)}
 property stonith-enabled=false
 rsc_defaults resource-stickiness=100

@@ -267,7 +267,9 @@ def test_output_to_a_full_disk_is_no_internal_error(tmp_path, words):
 def test_without_tornado_the_advice_installs_it_for_this_python(is_packaged):
     """The environment of the Debian package has no pip."""
     code = "import sys; sys.modules['tornado'] = None; from hashell.main import main; "
-    code += "sys.prefix = '/usr/lib/hashell'; " * is_packaged + "sys.exit(main(['web']))"
+    if is_packaged:
+        code += "sys.prefix = '/usr/lib/hashell'; "
+    code += "sys.exit(main(['web']))"
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=False, timeout=60
     )

@@ -151,7 +151,7 @@ def outage(name: str, at_ms: int) -> Incident:
 def with_incidents(*incidents: Incident, is_starting: bool = False) -> StatusReport:
     client = MemoryClient()
     start = UnderWay(resource="queue", operation="start", node=NodeId("node2"), began_ms=NOON_MS, timeout_ms=20_000)
-    client.status = replace(client.status, incidents=incidents, under_way=(start,) * is_starting)
+    client.status = replace(client.status, incidents=incidents, under_way=(start,) if is_starting else ())
     return report(client)
 
 

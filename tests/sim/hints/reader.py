@@ -103,7 +103,8 @@ class Reader:
                     return True
                 for hint, call in hints:
                     if not call.command.changes or _LOOK.search(hint):
-                        looks += [hint] * (hint not in looks and not _PROSE.search(hint))
+                        if hint not in looks and not _PROSE.search(hint):
+                            looks.append(hint)
                     elif self._tried.count(hint) < _TRIES.get(hint, 1):
                         self._change(hint)
                         return True

@@ -153,8 +153,9 @@ class Cluster:
             self._disturb(f"{node}: {fault}")
             self.faults[node] = fault
             fault.begin(host)
-            for name in host.agents.active() if fault.symptom is Symptom.ROOT_DISK else ():
-                self.kill(node, name)
+            if fault.symptom is Symptom.ROOT_DISK:
+                for name in host.agents.active():
+                    self.kill(node, name)
             if fault.is_of_store and host.daemon is not None:
                 host.daemon.store_failed("I/O error")
             if fault.is_of_store and host.daemon is not None:  # An idle one has ended at once.

@@ -81,6 +81,6 @@ def test_the_last_port_of_a_switch_that_restarts_gets_deadtime(last: str, later_
     world.heal()
     world.isolate(last)
     world.run(min(later_ms, 2_000))
-    assert [target for _, target in shots(world)] == [last] * is_fenced
+    assert [target for _, target in shots(world)] == ([last] if is_fenced else [])
     finish(world)
     assert len(shots(world)) == is_fenced

@@ -37,7 +37,7 @@ def test_the_others_go_on_without_the_node(nodes: int, ways: str, *, has_fencing
     world.until(lambda: bool(world.active_on("mail")), 25_000, "the new resource runs")
     await_rest(world)
     assert len(handovers) <= 1
-    assert [target for _, target in shots(world)] == [far] * has_fencing
+    assert [target for _, target in shots(world)] == ([far] if has_fencing else [])
     assert f"loses large packets to or from {far}" in str(say(world, "status").findings)
     finish(world)
     assert "large packets" not in str(say(world, "status").findings)

@@ -228,4 +228,4 @@ def test_a_hung_primary(setting: str, *, expected: bool) -> None:
     trial.world.checkers.excused.update(name for name in trial.world.names if name == node)
     trial.agents(node).slow_ms["db", "monitor"] = 60_000
     trial.world.until(lambda: bool(trial.called("promote")), FENCED_MS, "db has a primary again")
-    assert (trial.fenced(), not trial.called("demote")) == ([f"reboot {node}"] * expected, expected)
+    assert (trial.fenced(), not trial.called("demote")) == ([f"reboot {node}"] if expected else [], expected)

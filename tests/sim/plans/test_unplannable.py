@@ -178,7 +178,12 @@ def test_a_node_without_quorum_still_stops_its_resources_in_order(later_commits:
         world.committed(world.dc(), mark(f"later{number}"))
     world.run(1_000)
     node, stops = home(world, "disk"), list[str]()
-    world.on_ended.append(lambda _node, process, _rc: stops.extend([process.instance] * (process.operation == "stop")))
+
+    def note_stop(_node, process, _rc) -> None:
+        if process.operation == "stop":
+            stops.append(process.instance)
+
+    world.on_ended.append(note_stop)
     world.isolate(node)
     world.run(30_000)
     assert not any(node in found for found in places(world).values())

@@ -83,9 +83,12 @@ def random_cluster(seed: int) -> tuple[SimWorld, str]:
         stack.vary()
     policy = random.choice(("stop", "stop", "stop", "freeze", "demote", "ignore"))
     options = f"stonith-enabled={str(is_fenced).lower()} no-quorum-policy={policy}"
-    options += " stonith-watchdog-timeout=5s" * (is_fenced and watchdog is not None)
+    if is_fenced and watchdog is not None:
+        options += " stonith-watchdog-timeout=5s"
     has_capacities = random.random() < 0.3
-    options += f" placement-strategy={random.choice(('utilization', 'balanced', 'minimal'))}" * has_capacities
+    strategy = random.choice(("utilization", "balanced", "minimal"))
+    if has_capacities:
+        options += f" placement-strategy={strategy}"
     lines = [
         *_resources(random, stack, has_capacities=has_capacities),
         *(f"node {node} utilization cpu={random.randint(3, 7)}" for node in nodes if has_capacities),
@@ -124,8 +127,10 @@ def _devices(random: Random, nodes: tuple[NodeId, ...]) -> list[str]:
     delay = random.choice(("", "", " pcmk_delay_base=2s"))
     device = "primitive {} stonith:fence_sim params {}" + delay
     if style == "each":
-        stopped = " meta target-role=Stopped"
-        own = (device.format(f"pw-{node}", f"pcmk_host_list={node}") + stopped * (node not in known) for node in nodes)
+        own = []
+        for node in nodes:
+            line = device.format(f"pw-{node}", f"pcmk_host_list={node}")
+            own.append(line if node in known else f"{line} meta target-role=Stopped")
         return [*own, *(f"location not-{node} pw-{node} -inf: {node}" for node in nodes)]
     hosts = f'pcmk_host_list="{" ".join(known)}"'
     if style == "levels":

@@ -69,7 +69,8 @@ def test_readiness_foresees_the_fencing_of_a_node_that_cannot_stop_the_service(p
     assert loss.survival.value == survival
     assert "n3 is fenced" in loss.text
     assert "on n3" in loss.advice
-    assert [one.name for one in readiness.losses if one.fails and one.name.startswith("n")] == ["n2"] * (not places)
+    failing = [one.name for one in readiness.losses if one.fails and one.name.startswith("n")]
+    assert failing == ([] if places else ["n2"])
     assert say(trial.world, "check").readiness.startswith("Ready") == readiness.is_ready == bool(places)
     trial.world.host("n2").power_cut()
     trial.world.run(30_000)

@@ -243,7 +243,7 @@ def test_with_ignore_the_survivor_of_two_takes_over(has_fencing: bool, is_dc_los
     world.host(lost).power_cut()
     instances = wanted(world.known_cib)
     world.until(lambda: all(world.active_on(name) == [left] for name in instances), 20_000, "taken over")
-    assert shots(world) == [(left, lost)] * has_fencing
+    assert shots(world) == ([(left, lost)] if has_fencing else [])
     finish(world)
 
 

@@ -159,7 +159,7 @@ def test_the_status_names_the_end_of_a_standby_if_that_is_enough(score: int, *, 
     assert (down.command == "node online n3", "accept the loss" in down.advice) == (is_enough, not is_enough)
     cluster.run("node online n3")
     cluster.world.run(10_000)
-    assert cluster.promoted() == ["n1"] * is_enough
+    assert cluster.promoted() == (["n1"] if is_enough else [])
 
 
 def test_paf_counts_as_synchronous_unless_the_clone_says_otherwise() -> None:

@@ -118,7 +118,7 @@ class _Unrest:
         return {one.incarnation: one.node.machines.member.dc is not None for one in fit}
 
     def _powered(self) -> dict[NodeId, int]:
-        return {name: host.boots * host.is_powered for name, host in self._world.hosts.items()}
+        return {name: host.boots if host.is_powered else 0 for name, host in self._world.hosts.items()}
 
 
 def _quiet_ms(world: SimWorld, unrest: _Unrest) -> Millis:

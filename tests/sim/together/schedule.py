@@ -99,7 +99,9 @@ class Schedule:
         for name, host in self._world.hosts.items():
             for process in (one for one in host.agents.processes if one.operation in MOVING):
                 target = process.effect.environment.get("OCF_RESKEY_CRM_meta_migrate_target", name)
-                busy += [name, *[NodeId(target)] * 3 * (target != name)]
+                busy.append(name)
+                if target != name:
+                    busy += [NodeId(target)] * 3
         timeline = self._world.timeline
         return timeline.random.choice(busy) if busy and timeline.chance(AIMED_SHARE) else None
 

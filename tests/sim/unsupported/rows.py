@@ -30,8 +30,9 @@ _FORMS = {
 def examples() -> Iterator[tuple[Unsupported, str]]:
     """For each agent and value of each row, a configuration in which the object is called `it`."""
     for row in TABLE:
+        where_stopped = _WHERE_STOPPED if row.is_never_run else ""
         texts = _FORMS.get(row) or [
-            f"primitive it {agent}{params} op monitor interval=1s{_WHERE_STOPPED * row.is_never_run}"
+            f"primitive it {agent}{params} op monitor interval=1s{where_stopped}"
             for name in row.agents
             for agent in _agents(name)
             for params in [f" params {row.parameter}={value}" for value in row.values] or [""]

@@ -66,8 +66,10 @@ class CaseLab(HashelldLab):
     def _install(self) -> None:
         super()._install()
         case = self._case
-        quorum = "two_node = true\n" * (case.nodes - bool(case.remote) == 2)
-        quorum += f'[quorum.ping]\naddresses = ["{GATEWAY}"]\n' * case.has_ping
+        voters = case.nodes - 1 if case.remote else case.nodes
+        quorum = "two_node = true\n" if voters == 2 else ""
+        if case.has_ping:
+            quorum += f'[quorum.ping]\naddresses = ["{GATEWAY}"]\n'
         remote = f'[[nodes]]\nname = "{case.remote}"\n'
         for host in self.network.hosts.values():
             text = file_of(host, self.network.hosts, quorum, self._timers(), case.arbiter)

@@ -47,7 +47,7 @@ def laptop(chromium: Browser) -> Iterator[Window]:
                 kind=kind,
                 at_ms=NOON_MS - 90_000,
                 ended_ms=NOON_MS - 77_500,
-                resource="customer-database-primary" * (kind == OUTAGE),
+                resource="customer-database-primary" if kind == OUTAGE else "",
                 node=NodeId("node1"),
                 operation="reboot",
                 device="management-board-node1",

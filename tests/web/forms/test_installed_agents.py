@@ -44,9 +44,10 @@ def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> No
         for address in links:
             form = Filling(browser, address, {"id": "new", "instance": "main", "option.target-role": "Stopped"})
             metadata = agents.metadata(unquote(address.rpartition("/")[2]))
-            for one in metadata.parameters if metadata else ():
-                assert one.deprecated or f"params.{one.name}" in form.fields, address
-                form.fields |= {key: example(one) for key in form.required if key == f"params.{one.name}"}
+            if metadata:
+                for one in metadata.parameters:
+                    assert one.deprecated or f"params.{one.name}" in form.fields, address
+                    form.fields |= {key: example(one) for key in form.required if key == f"params.{one.name}"}
             if "meta-data cannot be read" in form.seen:
                 form.fields["force"] = "yes"
             assert form.run().startswith("Done"), (address, form.errors())

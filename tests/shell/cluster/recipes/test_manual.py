@@ -138,4 +138,4 @@ def test_paf_warns_if_commits_would_wait_for_a_lost_node(
     )
     names = ("node1", "node2", "node3")[:count]
     found = nodes.survey(f"sync-standbys={standbys}: x", *chain(*lines), nodes=names).diagnostics()
-    assert [(one.is_warning, "postgresql-pgsql" in one.hint) for one in found] == [(True, True)] * is_warned
+    assert [(one.is_warning, "postgresql-pgsql" in one.hint) for one in found] == ([(True, True)] if is_warned else [])

@@ -101,7 +101,7 @@ class Machines:
         self._process = process
 
     def unfit(self, node: str, *, reboots: bool) -> str:
-        return "Permission denied" * (node in self._site.silent)
+        return "Permission denied" if node in self._site.silent else ""
 
     def look(self, node: str, kind: str, offset: int | None = None) -> Job | Silence:
         if node in self._site.silent:

@@ -36,7 +36,7 @@ from tests.shell.terminal.mon.desk import Desk, many
 def test_a_key_shows_its_command_and_preview_and_runs_it_only_after_yes(name, key, line):
     desk = Desk(WEB.replace("stickiness=10", "stickiness=200"))
     if key in "fFM":
-        desk.command("resource move web node3" + " --keep" * (key == "M"))
+        desk.command("resource move web node3 --keep" if key == "M" else "resource move web node3")
         desk.press("escape")
     desk.select(name)
     desk.ran.clear()
