@@ -16,7 +16,7 @@ from hashelld import __version__
 from hashelld.config import instances
 from hashelld.config.file import DEFAULT_PATH, load, to_settings
 from hashelld.config.problems import ConfigError, Problem
-from hashelld.config.values import DaemonConfig
+from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.effects import Level
 from hashelld.core.settings import NOWAYOUT, SUPERVISOR
 from hashelld.io import keys
@@ -117,12 +117,19 @@ def _keygen(options: argparse.Namespace) -> int:
     return _DONE
 
 
+def _with_kind(entry: NodeEntry) -> str:
+    name: str = entry.name
+    if entry.is_arbiter:
+        name += " (arbiter)"
+    if entry.is_remote:
+        name += " (remote)"
+    return name
+
+
 def _check(options: argparse.Namespace) -> int:
     config = load(options.path)
     accepted = keys.load(config.keys)
-    names = ", ".join(
-        f"{entry.name}{' (arbiter)' * entry.is_arbiter}{' (remote)' * entry.is_remote}" for entry in config.nodes
-    )
+    names = ", ".join(_with_kind(entry) for entry in config.nodes)
     key_count = counted(len(accepted), "key", "keys (the first one is active)")
     sys.stdout.write(f"{options.path}: valid; cluster {config.cluster_name}, nodes {names}, ")
     sys.stdout.write(f"this node {config.node}, {key_count}\n")
@@ -156,7 +163,9 @@ def _watchdog_summary(config: DaemonConfig) -> str:
         return f"{summary}; it kills processes, but does not remove addresses, mounts or systemd units"
     if not os.access(found.device, os.W_OK):
         return f"{summary}; WARNING: cannot write to {found.device}: the daemon will exit when it joins the cluster"
-    return f"{summary}; {found.device}{f'; WARNING: {NOWAYOUT}' * has_nowayout(found.device)}"
+    if has_nowayout(found.device):
+        return f"{summary}; {found.device}; WARNING: {NOWAYOUT}"
+    return f"{summary}; {found.device}"
 
 
 _COMMANDS: Final = {"run": _run, "arbiter": _arbiter, "keygen": _keygen, "check": _check, "unit": _unit}

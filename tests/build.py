@@ -202,7 +202,9 @@ class Builder:
 
     def _watch(self, resource: str, node: str, *, is_promoted: bool) -> None:
         item = self.items.get(resource)
-        for op in () if item is None else item.ops.values():
+        if item is None:
+            return
+        for op in item.ops.values():
             if op.interval_ms and op.role != "stopped" and (op.role in _PROMOTED) is is_promoted:
                 rc = 8 if is_promoted else 0
                 used = self._used(resource, op.name, op.interval_ms, node)

@@ -76,7 +76,9 @@ class Host(msgspec.Struct, frozen=True, kw_only=True):
         users = [one for one in self.files if self.port_of(one) == port]
         if ours in users:
             return ""
-        return users[0].unit if users else "another program" * (port in self.ports)
+        if users:
+            return users[0].unit
+        return "another program" if port in self.ports else ""
 
     def free_port(self, wanted: int) -> int:
         """This port, or the next one that is free."""

@@ -178,7 +178,7 @@ def _configure(session: Session, work: Preparation, config: DaemonConfig) -> Non
 
 
 def _result(session: Session, work: Preparation, warnings: tuple[str, ...]) -> Message:
-    """It counts as set up only if a look at all nodes finds nothing that keeps it from fencing."""
+    """Check SBD on all nodes, and report the setup. Raises `Failed` if something keeps it from fencing."""
     found, cib = examine(session).findings, session.applied().cib
     devices = [one.id for one in pill_devices(cib)]
     failed = {
@@ -192,7 +192,9 @@ def _result(session: Session, work: Preparation, warnings: tuple[str, ...]) -> M
         raise Failed("\n  ".join(("SBD is configured, but does not work (see cluster sbd, and status):", *wrong)))
     levels = {node: chosen_levels(cib, node) for node in nodes_of(session.status())}
     left_out = [node for node, own in levels.items() if own is not None and not any({*one} & {*devices} for one in own)]
-    more = [f"fencing_topology does not use {devices[0]} for {listed(left_out)}: add a level with it."] * bool(left_out)
+    more = []
+    if left_out:
+        more.append(f"fencing_topology does not use {devices[0]} for {listed(left_out)}: add a level with it.")
     text = (
         f"sbd runs on {listed(work.machines)}, and {listed(devices)} fences through {listed(work.paths)}.\n"
         f"Try it, which resets a node: hashell cluster crash-test fence {list(work.machines)[-1]}"

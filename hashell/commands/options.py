@@ -26,8 +26,10 @@ def _names(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 def _values(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     known = KNOWN.get(before[0]) if before else None
-    if known is None or known.values:
-        return [Candidate(value) for value in (known.values if known else ())]
+    if known is None:
+        return []
+    if known.values:
+        return [Candidate(value) for value in known.values]
     usual = {"editor": machine.programs, "pager": machine.programs, "user": machine.users}.get(before[0])
     return [*(usual() if usual else (FILES,)), Hint("VALUE", known.help)]
 

@@ -53,11 +53,13 @@ def _scripts(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 def offered_values(scope: Scope, wanted: Wanted) -> Iterator[Candidate]:
     """What a parameter of a recipe can be."""
-    yield from [Candidate(wanted.default, "default")] if wanted.default and "{" not in wanted.default else ()
+    if wanted.default and "{" not in wanted.default:
+        yield Candidate(wanted.default, "default")
     if wanted.name == "unit":
         units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
         yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
-    yield from resource_candidates(scope) if wanted.name in ("first", "second", "resource") else ()
+    if wanted.name in ("first", "second", "resource"):
+        yield from resource_candidates(scope)
     yield from by_name(scope, wanted.name, wanted.default or "")
     yield Hint("VALUE", wanted.help)
 

@@ -66,7 +66,9 @@ class Origin(msgspec.Struct, frozen=True):
 
     def places(self) -> dict[str, tuple[str, int]]:
         """The file and line of each object that the text defines."""
-        placed = ((one, *self.part_at(one.name.line)) for one in (self.statements if self.name else ()))
+        if not self.name:
+            return {}
+        placed = ((one, *self.part_at(one.name.line)) for one in self.statements)
         return {found.id: (part.name, line) for one, part, line in placed for found in one.objects}
 
 

@@ -54,7 +54,9 @@ class DemoHosts:
         state = order(self._demo, "look").get(node, "no node of the demo")
         if state in ("running", "stopped"):
             return ""
-        return f"it is {state}" + f" (demo revive {node})" * (state in ("off", "cut off"))
+        if state in ("off", "cut off"):
+            return f"it is {state} (demo revive {node})"
+        return f"it is {state}"
 
     def look(self, node: str, kind: str, offset: int | None = None) -> Job | Silence:
         """The node and its last command. That succeeds, unless the node is switched off before its end."""

@@ -99,7 +99,9 @@ def settling(view: ClusterView) -> frozenset[str]:
 def unconfirmed(view: ClusterView) -> Iterator[str]:
     """A sentence for each standby that may still have the permanent attributes from before its start."""
     for copies in _all(view.cib, view.nodes, view.now_ms):
-        for node in copies.followers if copies.agent in (PAF, PGSQL, REDIS) and copies.monitor_ms else ():
+        if copies.agent not in (PAF, PGSQL, REDIS) or not copies.monitor_ms:
+            continue
+        for node in copies.followers:
             if copies.has_just_done(node, ("start",), copies.monitor_ms):
                 yield f"the primary of {copies.clone} has not checked the copy on {node} yet"
 
@@ -148,8 +150,10 @@ def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
 
 def blocked_by_loss(view: ClusterView, lost: Collection[NodeId]) -> dict[str, BlockedWrites]:
     """The clones that stop working with the loss of these nodes, although a plan would leave an instance promoted."""
+    if not lost:
+        return {}
     found: dict[str, BlockedWrites] = {}
-    for copies in _all(view.cib, view.nodes) if lost else ():
+    for copies in _all(view.cib, view.nodes):
         # A pair is taken to have Galera's arbitrator.
         if copies.agent == GALERA and promoted_max_of(view.cib, copies.clone) > 2:
             hung = {one.node: one for one in copies.stale() if one.node in copies.primaries and one.node not in lost}
@@ -274,8 +278,10 @@ class _Copies:
         return any(self.attributes(node).get(f"check-{self.name}-replicas") == "0" for node in self.primaries)
 
     def stale(self) -> Iterator[StaleCopy]:
+        if not self.agent and all((self.score(one) or 0) >= 0 for one in self._nodes):
+            return
         rule = _RULES.get(self.agent, _of_any)
-        for node in self.roles if self.agent or any((self.score(one) or 0) < 0 for one in self._nodes) else ():
+        for node in self.roles:
             why = rule(self, node) if self.agent == DRBD or node not in self.primaries else ""
             if why or self._is_late(node):
                 command, advice = self._remedy(node) if why else (f"resource why {self.clone}", _WAIT)
@@ -392,15 +398,19 @@ def _of_pgsql(copies: _Copies, node: NodeId) -> str:
 
 
 def _of_galera(copies: _Copies, _node: NodeId) -> str:
-    """An unpromoted instance runs no server. It catches up during its promotion."""
-    return "it has not joined the members" * (0 < len(copies.primaries) < promoted_max_of(copies.cib, copies.clone))
+    """Why an unpromoted instance is stale, or empty. It runs no server, and catches up during its promotion."""
+    if 0 < len(copies.primaries) < promoted_max_of(copies.cib, copies.clone):
+        return "it has not joined the members"
+    return ""
 
 
 def _of_redis(copies: _Copies, node: NodeId) -> str:
-    """The agent ignores replication. The attribute is that of the check which the recipe adds."""
+    """Why a replica is stale, or empty. The agent ignores replication, so the check that the recipe adds decides."""
     if copies.is_check_failing():
         return f"{copies.name}-replicas cannot check it"
-    return "it does not get the writes of the primary" * (copies.data_status(node) == "BEHIND")
+    if copies.data_status(node) == "BEHIND":
+        return "it does not get the writes of the primary"
+    return ""
 
 
 def _of_drbd(copies: _Copies, node: NodeId) -> str:

@@ -44,7 +44,10 @@ class Marking:
     @property
     def mark(self) -> Mark:
         """The mark of the next entry."""
-        return replace(self._mark, flags=self._mark.flags + AUTOMATIC * self.is_automatic, login=self.login)
+        flags = self._mark.flags
+        if self.is_automatic:
+            flags += AUTOMATIC
+        return replace(self._mark, flags=flags, login=self.login)
 
     def begin(self) -> None:
         """A new command begins, unless it is a part of another one."""

@@ -35,8 +35,9 @@ def render_table(table: Table, theme: Theme) -> list[str]:
             for r in _rows(table, theme)
         ]
         lines += columns(theme, [header, *body], indent=indent)
-    for note in table.note.split("\n") if table.note else ():
-        lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, note, indent=indent)]
+    if table.note:
+        for note in table.note.split("\n"):
+            lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, note, indent=indent)]
     return lines
 
 

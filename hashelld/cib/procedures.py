@@ -73,8 +73,11 @@ class ProcedureRecord(msgspec.Struct, frozen=True, kw_only=True):
     def text(self) -> str:
         """Its state, and whose turn it is."""
         state = f"is under way from {self.runner}, or was interrupted" if self.runner else "is unfinished"
-        turn = self.node or "all nodes" * self.holds_maintenance
-        return f"{self.title} {state}" + f"; it is the turn of {turn}" * bool(turn)
+        if self.node:
+            return f"{self.title} {state}; it is the turn of {self.node}"
+        if self.holds_maintenance:
+            return f"{self.title} {state}; it is the turn of all nodes"
+        return f"{self.title} {state}"
 
     @property
     def way_out(self) -> str:
@@ -121,7 +124,9 @@ def _rolling_again(values: dict[str, str]) -> str:
     patched = {*values.get("done", "").split(), values.get("node") if "stage" in values else ""}
     if "runner" in values or patched.issuperset(values.get("nodes", "").split()):
         return "cluster rolling --continue"
-    return f"cluster rolling{' --reboot' * ('reboots' in values)} COMMAND"
+    if "reboots" in values:
+        return "cluster rolling --reboot COMMAND"
+    return "cluster rolling COMMAND"
 
 
 def as_set(record: ProcedureRecord) -> Properties:
@@ -133,7 +138,7 @@ def as_set(record: ProcedureRecord) -> Properties:
         "runner": record.runner,
         "process": record.process,
         "mark": record.mark,
-        "holds": "maintenance" * record.holds_maintenance,
+        "holds": "maintenance" if record.holds_maintenance else "",
     }
     pairs = tuple(NvPair(f"{record.procedure.value}-{name}", value) for name, value in values.items() if value)
     return Properties(id=record.procedure.set_id, kind=PROPERTY, set=AttributeSet(pairs))

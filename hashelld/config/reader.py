@@ -397,14 +397,18 @@ class Reader:
         if not Path(config.ocf_root).is_absolute():
             self._report("agents", 0, "ocf_root", f"'{config.ocf_root}' is not an absolute path")
         if not self._problems:
-            timings = {
-                "keepalive": config.keepalive_ms,
-                "warntime": config.warntime_ms,
-                "deadtime": config.deadtime_ms,
-                "initdead": config.initdead_ms,
-                "restart_grace": config.restart_grace_ms,
-            }
-            for key, text in timing_problems(timings):
-                self._report("cluster", 0, key, text)
-            for key, text in config.watchdog.flaws(config.deadtime_ms) if config.watchdog is not None else ():
+            self._check_timings(config)
+
+    def _check_timings(self, config: DaemonConfig) -> None:
+        timings = {
+            "keepalive": config.keepalive_ms,
+            "warntime": config.warntime_ms,
+            "deadtime": config.deadtime_ms,
+            "initdead": config.initdead_ms,
+            "restart_grace": config.restart_grace_ms,
+        }
+        for key, text in timing_problems(timings):
+            self._report("cluster", 0, key, text)
+        if config.watchdog is not None:
+            for key, text in config.watchdog.flaws(config.deadtime_ms):
                 self._report("watchdog", 0, key, text)

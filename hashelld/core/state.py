@@ -337,8 +337,9 @@ class NodeState:
             if known is not None and known.incarnation == now.incarnation and known.stored >= now.stored:
                 now = Remembered(known.incarnation, known.stored, is_unread)
             self.remembered[peer] = now
-        for peer, known in self.remembered.items() if self.settings.watchdog is not None else ():
-            self.remembered[peer] = replace(known, watchdog_promise=self.watchdog_promises.of(peer))
+        if self.settings.watchdog is not None:
+            for peer, known in self.remembered.items():
+                self.remembered[peer] = replace(known, watchdog_promise=self.watchdog_promises.of(peer))
         return dict(self.remembered) if self.remembered != before else None
 
     # -- effects

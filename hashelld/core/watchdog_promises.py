@@ -76,7 +76,9 @@ class WatchdogPromises:
 
     def merge(self, promises: Mapping[NodeId, WatchdogPromise]) -> None:
         """Take those that are newer than the ones known here, and were made with the timers of this node."""
-        for node, promise in promises.items() if self._settings.watchdog is not None else ():
+        if self._settings.watchdog is None:
+            return
+        for node, promise in promises.items():
             if node not in self._membership.peers or promise.timings != self._settings.timings_digest:
                 continue
             known, followed = self._promises.get(node), self._followed(node, promise)
@@ -86,10 +88,11 @@ class WatchdogPromises:
 
     def read_beats(self) -> bool:
         """Take what heartbeats have promised. Returns whether there is something new that has to be stored."""
-        for node in self._membership.peers if self._settings.watchdog is not None else ():
-            content, incarnation = self._membership.content(node), self._membership.incarnation(node)
-            if content is not None and self._read.get(node) != (incarnation, content):
-                self._read_beat(node, incarnation, content)
+        if self._settings.watchdog is not None:
+            for node in self._membership.peers:
+                content, incarnation = self._membership.content(node), self._membership.incarnation(node)
+                if content is not None and self._read.get(node) != (incarnation, content):
+                    self._read_beat(node, incarnation, content)
         is_unstored, self._is_unstored = self._is_unstored, False
         return is_unstored
 

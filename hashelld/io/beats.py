@@ -295,7 +295,12 @@ class BeatThread:
         """The peer's links, most recently heard first. A narrow one comes after those that are heard as well."""
         heard, large = self._peers[peer].link_heard_ms, self._peers[peer].large
         step_ms = self._config.warntime_ms
-        return sorted(range(len(heard)), key=lambda link: (2 * large.is_narrow(link) - heard[link] // step_ms, link))
+
+        def rank(link: int) -> tuple[int, int]:
+            penalty = 2 if large.is_narrow(link) else 0
+            return penalty - heard[link] // step_ms, link
+
+        return sorted(range(len(heard)), key=rank)
 
     def links(self, now: Millis) -> tuple[Link, ...]:
         """This node's links. A peer is silent on one if it was heard on another, but not on this one, for deadtime."""

@@ -272,7 +272,9 @@ class World:
 
     def restore_files(self, now: Millis) -> None:
         """Create the socket and the agents' files again if they were deleted."""
-        for path in () if self.failure else self._own_files.restored(now):
+        if self.failure:
+            return
+        for path in self._own_files.restored(now):
             self.note("io.restored", path=path)
 
     def _tell_missing(self) -> None:

@@ -64,7 +64,9 @@ def found_copies(situation: Situation) -> tuple[tuple[ResourceId, int, NodeId], 
         if mark.operation != UNANSWERED or node.index not in (*item.awaits_answer_on, *item.released_on):
             continue
         found.update((name, mark.started_ms, node) for node in _found_before(situation, mark))
-        for _, at in () if name in before.resources else _found(situation, item):
+        if name in before.resources:
+            continue
+        for _, at in _found(situation, item):
             if situation.node_id(at) not in before.probes.get(name, ()):
                 found.add((name, mark.started_ms, situation.node_id(at)))
     return tuple(sorted(found))
@@ -110,9 +112,11 @@ def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]
         for at in (node.index, *(at for _, at in _found(situation, item)))
         if not situation.nodes[at].is_leaving
     }
+    if not reasons:
+        return {}
     homeless = {
         item.id: reasons[item.active[0]]
-        for item in (situation.primitives() if reasons else ())
+        for item in situation.primitives()
         if item.home is None and not item.is_failed and len(item.active) == 1 and item.active[0] in reasons
     }
     if not homeless:
@@ -124,7 +128,9 @@ def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]
 def fence_for_tickets(situation: Situation) -> None:
     """Fence a node that cannot stop what has lost its ticket: another site may start it at any moment."""
     is_any_held = any(item.why_unasked for node in situation.nodes for item, _ in node.unasked.values())
-    for item in situation.primitives() if is_any_held and situation.settings.has_fencing else ():
+    if not is_any_held or not situation.settings.has_fencing:
+        return
+    for item in situation.primitives():
         if (item.why_unasked or item.why_held) and _has_lost_ticket(situation, item):
             for at in item.active:
                 situation.nodes[at].condemn(f"{item.called} has lost its ticket, and cannot be stopped there")
@@ -238,8 +244,9 @@ def _count_as_active(item: Item, at: int) -> None:
 
 def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
     for node in situation.nodes:
-        for item, mark in node.unasked.values() if node.is_online and not node.is_unclean else ():
-            yield item, node, mark
+        if node.is_online and not node.is_unclean:
+            for item, mark in node.unasked.values():
+                yield item, node, mark
 
 
 def _is_serving(situation: Situation, item: Item) -> bool:

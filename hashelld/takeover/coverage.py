@@ -362,6 +362,7 @@ def coverage_warnings(cib: Cib, status: StatusIs | None, described: Mapping[str,
         yield Diagnostic(Severity.WARNING, "wrong-machine", unused.text, hint=unused.advice, object=unused.devices[-1])
     for one in coverage.strangers():
         yield Diagnostic(Severity.WARNING, "unknown-host", one.text, hint=one.advice, object=one.device, word=one.name)
-    for cover in coverage.unfenceable() if devices else ():
-        message = f"{cover.text}; if it is lost, its resources do not start elsewhere"
-        yield Diagnostic(Severity.WARNING, "unfenceable-node", message, hint=cover.advice)
+    if devices:
+        for cover in coverage.unfenceable():
+            message = f"{cover.text}; if it is lost, its resources do not start elsewhere"
+            yield Diagnostic(Severity.WARNING, "unfenceable-node", message, hint=cover.advice)

@@ -205,7 +205,7 @@ def test_a_peer_stays_lost_until_large_messages_pass_both_ways(
 ) -> None:
     rig = Rig()
     membership = rig.state.membership
-    membership.on_links((Link(address="lan", peers=(B,), narrow=(B,) * is_narrow),))
+    membership.on_links((Link(address="lan", peers=(B,), narrow=(B,) if is_narrow else ()),))
     membership.expect_messages(rig.now, frozenset({B}))
     for _ in range(stalls):
         rig.now += message_patience_ms(DEADTIME_MS)

@@ -49,7 +49,7 @@ def test_a_peer_whose_store_is_older_than_remembered_does_not_count_until_it_is_
     node.hear("b", incarnation=incarnation, stored=version(stored))
     node.hear("b", stored=version("133"))
     assert node.state.reliable == nodes("a" if is_forgetful else "ab")
-    assert node.take().notes == ["peer.forgetful"] * is_forgetful
+    assert node.take().notes == (["peer.forgetful"] if is_forgetful else [])
     node.state.readmitted(B)
     assert (node.state.reliable, node.state.remembered) == ({A, B}, {})
 

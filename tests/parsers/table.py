@@ -100,8 +100,9 @@ def _ran(session: Session, *lines: str) -> bool:
     for line in lines:
         try:
             outcome = run_line(session, line).outcome
-            for as_json in (False, True) if outcome is not None else ():
-                show(outcome, sys.stdout, as_json=as_json)
+            if outcome is not None:
+                show(outcome, sys.stdout, as_json=False)
+                show(outcome, sys.stdout, as_json=True)
         except HashellError:
             is_good = False
     return is_good

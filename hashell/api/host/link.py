@@ -244,9 +244,11 @@ def _lockout_of(host: str, errors: str | None) -> str:
     if lockouts.is_dropped(errors):
         return lockouts.DROPS
     if errors:
-        return lockouts.REJECTS * lockouts.is_rejected(errors)
+        return lockouts.REJECTS if lockouts.is_rejected(errors) else ""
     server = server_in(settings_in(output_of((SSH, "-G", "--", host), timeout_s=_END_S).out))
-    return lockouts.REJECTS * (server is not None and not server.proxy and lockouts.rejects(server.host, server.port))
+    if server is None or server.proxy:
+        return ""
+    return lockouts.REJECTS if lockouts.rejects(server.host, server.port) else ""
 
 
 def _last_of(said: bytes) -> str:

@@ -55,7 +55,8 @@ def _done(needs: Needs, ask: AskFile, path: str) -> bytes:
     if use is Use.READ and is_among(path, named, names_file=False):
         return _listed(path) if ask.verb == "list" else _read(needs, path)
     if ask.verb == "is_stream":
-        return _YES * (PurePath(path) in named and files.is_pipe_or_terminal(path))
+        is_stream = PurePath(path) in named and files.is_pipe_or_terminal(path)
+        return _YES if is_stream else b""
     if use is Use.WRITE and PurePath(path) in named:
         needs.contents = {name: data for name, data in needs.contents.items() if PurePath(name) != PurePath(path)}
         return _written(ask, path)

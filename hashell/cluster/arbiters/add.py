@@ -43,7 +43,8 @@ def add_to_file(session: Session, request: ArbiterRequest, folder: str | None, w
     steps = by_hand.to_add(replace(request, port=member.port), "", is_written_here=True)
     text = f"{path} names {request.name} as the arbiter{' after this' if is_dry else ' now'}. It has no vote yet. Then:"
     data = {"config": str(path), "node": request.name, "changed": not is_dry and after != before, "votes": False}
-    return Message(text=f"{text}\n\n{steps}", data=data, warnings=(f"Only this file was changed: {why}.",) * bool(why))
+    warnings = (f"Only this file was changed: {why}.",) if why else ()
+    return Message(text=f"{text}\n\n{steps}", data=data, warnings=warnings)
 
 
 def _is_free(session: Session, request: ArbiterRequest, *, is_own: bool) -> bool:

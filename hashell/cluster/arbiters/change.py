@@ -127,11 +127,7 @@ class _Change:
         # Files that name another arbiter or disk may have been prepared for it, and are left alone.
         is_tidied = not (has_vote[other] or is_named[other] or (self._named and self._named.name != old))
         is_left = is_tidied and bool(has_vote[request.kind] or is_named[request.kind])
-        deeds = [f"remove {called(self._before)}"] * bool(has_vote[request.kind])
-        deeds += ["set two_node to on"] * bool(request.two_node)
-        if self.files is not None and is_left:
-            deeds += [f"stop hashelld on {old}, if ssh reaches it"] * (request.kind == ARBITER)
-            deeds.append(_RESTARTS.format(listed(sorted(self.files.nodes.routes))))
+        deeds = self._removal_deeds(old, has_vote=bool(has_vote[request.kind]), is_left=is_left)
         self._intend(deeds, request.last_change, request.question)
         changes_files = self.files is not None and (is_left or (is_tidied and self.files.is_unfinished))
         with self._run.first_turn() if changes_files else nullcontext():
@@ -151,7 +147,8 @@ class _Change:
             except HashellError as error:
                 raise Failed(f"{done}, but the files were not changed. {error}") from None
         elif is_left:
-            self._warnings += [left_running(old)] * (request.kind == ARBITER)
+            if request.kind == ARBITER:
+                self._warnings.append(left_running(old))
             self._warnings.append(f"The files of the nodes are as before ({self._why}). There is no hurry:\n{steps}")
         return Result(done, tuple(self._warnings))
 
@@ -232,7 +229,10 @@ class _Change:
         question = "" if is_ready else disk.question()
         disk.refuse_unshared(others, is_formatted=False)
         edit = partial(_with_disk, table=disk.table(is_ready=is_ready), keeps_path=keeps_path)
-        deeds = [] if is_ready else [f"format {path} as a quorum disk{', which is not empty' * bool(question)}"]
+        deeds = []
+        if not is_ready:
+            remark = ", which is not empty" if question else ""
+            deeds.append(f"format {path} as a quorum disk{remark}")
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():
             if not is_ready:
@@ -275,7 +275,7 @@ class _Change:
         try:
             return self._give_vote(0 if first is None else PATIENCE_S / 6)
         except Refused as error:
-            gone = f"\nThe cluster has removed {called(self._before)}." * (first is not None)
+            gone = "" if first is None else f"\nThe cluster has removed {called(self._before)}."
             code = error.problems[0].code
             raise Refused(f"{error}{gone}\nThe steps by hand are:\n\n{steps}", code=code) from None
 
@@ -290,14 +290,29 @@ class _Change:
         """All that can be checked before the first change, where a dry run ends."""
         assert self.files is not None
         plan = self.files.plan(edit)
-        restarts = [_RESTARTS.format(listed(plan.new))] * plan.is_needed
+        restarts = [_RESTARTS.format(listed(plan.new))] if plan.is_needed else []
         deeds = [*deeds, *self._deeds(restarts)]
         self._intend(deeds, removal(self._before) or self._request.last_change, question)
         return plan
 
+    def _removal_deeds(self, old: str, *, has_vote: bool, is_left: bool) -> list[str]:
+        """What `remove` will do. `is_left` says that the files still name the arbiter `old`, or the disk."""
+        deeds = []
+        if has_vote:
+            deeds.append(f"remove {called(self._before)}")
+        if self._request.two_node:
+            deeds.append("set two_node to on")
+        if self.files is not None and is_left:
+            if self._request.kind == ARBITER:
+                deeds.append(f"stop hashelld on {old}, if ssh reaches it")
+            deeds.append(_RESTARTS.format(listed(sorted(self.files.nodes.routes))))
+        return deeds
+
     def _deeds(self, between: list[str]) -> list[str]:
-        first = [f"remove {called(self._before)}"] * (removal(self._before) is not None)
-        return [*first, *between, f"give {self._new} its vote"]
+        deeds = []
+        if removal(self._before) is not None:
+            deeds.append(f"remove {called(self._before)}")
+        return [*deeds, *between, f"give {self._new} its vote"]
 
     @property
     def _new(self) -> str:
@@ -321,7 +336,7 @@ class _Change:
             if bridges := can_bridge(self._session.status(), self._session.applied().cib, now):
                 request = msgspec.structs.replace(request, two_node=True)
             votes.send(self._session, request, f"removing {called(now)}", PATIENCE_S)
-            meanwhile = "; two_node is on until the new one votes" * bridges
+            meanwhile = "; two_node is on until the new one votes" if bridges else ""
             self._session.progress.event(f"{called(now)} has no vote any more{meanwhile}")
 
     def _retire_named(self) -> None:
@@ -354,9 +369,8 @@ class _Change:
             with suppress(HashellError):
                 now = votes.electorate_of(self._session)
                 if removal(self._before) is not None and removal(now) is None:
-                    left = (
-                        f"The cluster has neither an arbiter nor a quorum disk now{', but two_node' * now.two_node}. "
-                    )
+                    but = ", but two_node" if now.two_node else ""
+                    left = f"The cluster has neither an arbiter nor a quorum disk now{but}. "
             kind = TimedOut if isinstance(error, TimedOut) else Failed
             raise kind(f"{error}\n{left}To continue, run the same command again.") from None
 

@@ -146,10 +146,12 @@ class _Questioning:
     def of(self, callers: Sequence[NodeId]) -> tuple[dict[NodeId, _Heard], list[Finding]]:
         """What each node hears. One that a device has refused while it answered another asks again, alone."""
         heard = self._at_once([node for node in callers if self._questions[node]])
+        if len(heard) <= 1:
+            return heard, []
         answers = [one for said in heard.values() for one in said.answers]
         answering = {one.device for one in answers if one.state not in _UNANSWERED}
         remarks = []
-        for node in tuple(heard) if len(heard) > 1 else ():
+        for node in tuple(heard):
             if crowded := _failed(heard[node]) & answering:
                 again = self._at_once([node])[node]
                 if not again.error:

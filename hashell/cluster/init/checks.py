@@ -55,9 +55,10 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
 def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Defect]:
     """The problems of a node. `span_ms` is this machine's time before and after the node was asked."""
     if facts.user != "0":
+        why = f": {facts.no_root}" if facts.no_root else ""
         yield Defect(
             node=node,
-            text=f"the login has no root rights{f': {facts.no_root}' * bool(facts.no_root)}",
+            text=f"the login has no root rights{why}",
             mend="allow it sudo without a password, or export HASHELL_SSH_USER=root (here, not on the node)",
             is_blocking=True,
         )
@@ -79,7 +80,9 @@ def _unusable(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     if facts.is_masked:
         text = f"the service {wanted.service} is masked"
         yield Defect(node=node, text=text, mend=f"systemctl unmask {wanted.service}", is_blocking=True)
-    for folder in facts.unwritable if facts.user == "0" else ():
+    if facts.user != "0":
+        return
+    for folder in facts.unwritable:
         mend = "make room there, or mount it for writing"
         yield Defect(node=node, text=f"{folder} is read-only or full", mend=mend, is_blocking=True)
 
@@ -118,7 +121,9 @@ def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
         mend = f"{UNDO_COPY}; then, on a running node: cluster replace {node}"
         yield Defect(node=node, text=text, mend=mend, is_blocking=True)
     elif facts.config and not has_own_files(node, facts, wanted.toml) and not wanted.replaces:
-        mend = f"--force (here) replaces it{', and stops the daemon that keeps failing' * facts.is_unsettled}"
+        mend = "--force (here) replaces it"
+        if facts.is_unsettled:
+            mend += ", and stops the daemon that keeps failing"
         yield Defect(node=node, text=text, mend=mend, is_blocking=True)
 
 

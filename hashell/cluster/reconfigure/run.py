@@ -81,9 +81,11 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
                 run.undone()
     files = "its old file" if request.goes_back else f"its new file; the old one is {OLD}"
     done = f"On {listed(node for node in plan.new if node in nodes.routes)}, hashelld runs with {files}."
-    still = ("The cluster stays in maintenance, as it was before.",) * plan.record.before.was_in_maintenance
+    lines = [*_differences(plan), done]
+    if plan.record.before.was_in_maintenance:
+        lines.append("The cluster stays in maintenance, as it was before.")
     return Message(
-        text="\n".join((*_differences(plan), done, *still)),
+        text="\n".join(lines),
         data=_data(plan, is_changed=True),
         warnings=(*plan.notes, *change.warnings),
     )
@@ -94,10 +96,13 @@ def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
     steps = STEPS_BACK if request.goes_back else STEPS
-    begun = ("An earlier change did not finish. Continuing from there.",) * plan.is_resumed
-    numbered = (f"{number}. {step}" for number, step in enumerate(steps, start=1))
+    lines = []
+    if plan.is_resumed:
+        lines.append("An earlier change did not finish. Continuing from there.")
+    lines += _differences(plan)
+    lines += (f"{number}. {step}" for number, step in enumerate(steps, start=1))
     return Message(
-        text="\n".join((*begun, *_differences(plan), *numbered)),
+        text="\n".join(lines),
         data=_data(plan, is_changed=False) | {"steps": list(steps)},
         warnings=plan.notes,
     )

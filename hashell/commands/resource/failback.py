@@ -27,7 +27,8 @@ _USAGE: Final = "resource failback RESOURCE auto --between 02:00 04:00"
 
 def _offer(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
     if {AUTO, MANUAL}.isdisjoint(before[1:]):
-        yield from _MODES if len(before) == 1 else ()
+        if len(before) == 1:
+            yield from _MODES
         yield from resource_candidates(scope, before)
     elif len(before) < 4:
         meaning = "--between: from this time" if len(before) == 2 else "--between: until this time"

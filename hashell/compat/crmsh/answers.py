@@ -208,9 +208,12 @@ def nodes(session: Session, call: Call) -> Answer:
         kind = "remote" if view is not None and (view.is_remote or view.is_remote_member) else "member"
         number = "" if numbers[name] == name else f"({numbers[name]})"
         lines.append(f"{name}{number}: {kind}{'' if view is None or view.online else '(offline)'}")
-        for found in () if node is None else node.attributes:
-            pairs = " ".join(f"{one.name}={one.value}" for one in found.pairs)
-            lines += [f"\t{pairs}"] if pairs else []
+        if node is None:
+            continue
+        for found in node.attributes:
+            if found.pairs:
+                pairs = " ".join(f"{one.name}={one.value}" for one in found.pairs)
+                lines.append(f"\t{pairs}")
     return Answer("".join(f"{line}\n" for line in lines))
 
 

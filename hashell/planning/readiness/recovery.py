@@ -162,7 +162,7 @@ def _with_mark(view: ClusterView, action: Action, missing: Missing) -> ClusterVi
 
 
 def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str], lacks: Lacks | None) -> ClusterView:
-    """Instances that have started get the lowest promotion score: one that runs already is preferred."""
+    """The view after a transition. Started instances get the lowest promotion score, so a running one is preferred."""
     undone = _undone(transition, lacks)
     for at, missing in undone.items():
         if missing and _is_given_back(transition.actions[at], missing):
@@ -175,8 +175,10 @@ def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str]
         replace(one, node=None) if at in undone and not undone[at] else one for at, one in enumerate(transition.actions)
     )
     view = carry_out(view, replace(transition, actions=tuple(begun)) if undone else transition, failures)
+    if not scored:
+        return view
     scores: dict[NodeId | None, dict[str, str]] = {}
-    for action in (one for at, one in enumerate(transition.actions if scored else ()) if at not in undone):
+    for action in (one for at, one in enumerate(transition.actions) if at not in undone):
         if action.kind is ActionKind.RESOURCE and action.operation == "start" and action.resource in scored:
             scores.setdefault(action.node, {})[f"{PROMOTION_SCORE}{action.resource}"] = "1"
     nodes = (

@@ -205,7 +205,13 @@ def _missing(cluster: Cluster) -> Iterator[str]:
         yield cluster.disks.unread_text(node)
     if cluster.broken:
         yield stated(sorted(cluster.broken), "has failed")
-    for link in status.setup.links if status.setup is not None else ():
+    yield from _missing_links(status)
+
+
+def _missing_links(status: StatusIs) -> Iterator[str]:
+    if status.setup is None:
+        return
+    for link in status.setup.links:
         if link.is_missing:
             yield f"{status.node} does not have its address {link.address}"
         elif link.silent:
@@ -214,7 +220,9 @@ def _missing(cluster: Cluster) -> Iterator[str]:
 
 def _held_after(view: ClusterView, losses: tuple[Loss, ...]) -> Iterator[str]:
     """The holds that the loss of a primary would begin."""
-    for name, clone in holding(view.cib).items() if view.is_of_hashelld else ():
+    if not view.is_of_hashelld:
+        return
+    for name, clone in holding(view.cib).items():
         fates = (fate for loss in losses if loss.name in last_primaries(view.cib, clone) for fate in loss.services)
         for fate in (one for one in fates if one.service == clone and one.kind is FateKind.PROMOTED):
             after = before_promotion(view.cib, name, fate.nodes[0])

@@ -369,9 +369,10 @@ class Cluster:
             return replace(found, waits=(*waits, *found.waits), obstacle=None if is_ignored else obstacle)
         view, policy = self.view, properties(self.view.cib).no_quorum
         down = demote_everything if policy is NoQuorum.DEMOTE else stop_everything
-        for node in self.view.nodes if policy not in (NoQuorum.FREEZE, NoQuorum.IGNORE) else ():
-            if node.online and node.node in side:
-                view = carry_out(view, down(view.cib, node.status, node.node))
+        if policy not in (NoQuorum.FREEZE, NoQuorum.IGNORE):
+            for node in self.view.nodes:
+                if node.online and node.node in side:
+                    view = carry_out(view, down(view.cib, node.status, node.node))
         return self._outcome(Recovery(view=view), lost, obstacle)
 
     def _outcome(

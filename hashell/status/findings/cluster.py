@@ -23,7 +23,7 @@ def quorum(facts: Facts) -> Iterator[Finding]:
     if hidden and status.dc is None:
         blind = f". There has been no DC {since(min(hidden))}: {status.node} only knows what it runs itself"
     if not votes.has_quorum:
-        stopped = ", so its services are stopped" * has_stopped(facts)
+        stopped = ", so its services are stopped" if has_stopped(facts) else ""
         text = f"{status.node or 'the cluster'} has no quorum ({votes.reason}){stopped}{blind}"
         yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum", advice=way_to_quorum(status))
     elif status.dc is None and not facts.is_file:

@@ -160,7 +160,10 @@ def _told(facts: Facts, event: _Event, outages: Sequence[Incident]) -> tuple[str
         return f"{lead.resource} was down for {span_text(_span_ms(lead))} {when}", lead.reason
     if lead.kind == FENCING:
         return f"the fencing of {lead.node} failed {when}", lead.error
-    text = f"{what_failed(lead, facts.cib)}{f' {times(event.often)}, last' * (event.often > 1)} on {lead.node} {when}"
+    text = what_failed(lead, facts.cib)
+    if event.often > 1:
+        text += f" {times(event.often)}, last"
+    text += f" on {lead.node} {when}"
     own = (one for one in outages if service_of(one, facts.cib) == service_of(lead, facts.cib))
     down_ms = max((_span_ms(one) for one in own if overlap(one, lead)), default=0)
     if down_ms >= _MINUTE_MS:

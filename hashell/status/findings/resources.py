@@ -82,8 +82,9 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
     often = counts_of(incidents, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     if last.is_found:
-        end = f" and then stopped on {last.node}" * (last.outcome == DONE)
-        span = f"for an unknown time, found at {local_time(last.at_ms)}{end}"
+        span = f"for an unknown time, found at {local_time(last.at_ms)}"
+        if last.outcome == DONE:
+            span += f" and then stopped on {last.node}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
     command = f"acknowledge double {service}"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
@@ -244,7 +245,9 @@ def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:
 
 def idle_bundles(facts: Facts) -> Iterator[Finding]:
     """Bundles that should run and do not. Only those without a primitive inside: the others are services as usual."""
-    for one in facts.cib.resources if facts.has_state else ():
+    if not facts.has_state:
+        return
+    for one in facts.cib.resources:
         name = one.id
         is_meant = isinstance(one, Bundle) and one.child is None and stopped_by(facts.cib, name) is None
         if (
@@ -258,7 +261,9 @@ def idle_bundles(facts: Facts) -> Iterator[Finding]:
 
 def half_supported(facts: Facts) -> Iterator[Finding]:
     """Resources and nodes for which hashelld does only a part of what Pacemaker would."""
-    for key, row in unsupported(facts.cib).items() if facts.view.is_of_hashelld else ():
+    if not facts.view.is_of_hashelld:
+        return
+    for key, row in unsupported(facts.cib).items():
         found = facts.cib.find(key)
         if found is not None and not row.is_never_run:
             resource = found.id if isinstance(found, Resource) else ""

@@ -18,7 +18,9 @@ from hashelld.model.wording import by_count, listed
 
 def tickets(facts: Facts) -> Iterator[Finding]:
     """The tickets that resources need, and that this site cannot use."""
-    for one in facts.report.tickets if facts.has_state else ():
+    if not facts.has_state:
+        return
+    for one in facts.report.tickets:
         if running := facts.unentitled.get(one.ticket):
             yield _unentitled(one, running)
         elif one.resources and not one.is_usable:

@@ -41,8 +41,10 @@ def changed_kind(tail: Checkpoint, before: Cib, after: Cib) -> Refused | None:
             text = (
                 f"{node.id} is {_kind(is_remote)} of the cluster, and cannot become {_kind(not is_remote)} by a commit"
             )
-            keep = f"to keep its kind, write: node {node.id}{':remote' * is_remote}"
-            change = f"to change it: cluster remove {node.id}, then cluster add {'--remote ' * node.is_remote}{node.id}"
+            suffix = ":remote" if is_remote else ""
+            option = "--remote " if node.is_remote else ""
+            keep = f"to keep its kind, write: node {node.id}{suffix}"
+            change = f"to change it: cluster remove {node.id}, then cluster add {option}{node.id}"
             return Refused("invalid", text, (keep, change))
     return None
 

@@ -90,7 +90,9 @@ class Waits:
     def _takeovers(self, now: Millis) -> Iterator[str]:
         """Without fencing, no failed request tells the log that a watchdog does not count. The status does."""
         state, nodes = self._state, self._nodes
-        for node in () if properties(state.log.cib).has_fencing else nodes.places:
+        if properties(state.log.cib).has_fencing:
+            return
+        for node in nodes.places:
             is_due = nodes.is_unaccounted(now, node) and now >= nodes.takeover_ms(node)
             if is_due and (why := nodes.why_not_stopped(node)):
                 yield f"{node} is not taken over, because {why}; {watchdog.way_out(node)}"

@@ -189,9 +189,11 @@ class Pills:
         return any(device.is_pill for level in levels_for(cib, state.node) for device in level)
 
     def known(self) -> dict[NodeId, str]:
-        """`StatusIs.pills`."""
+        """For `StatusIs.pills`: why a pill does not count for a node; empty if its sbd reads it."""
+        if not self._devices:
+            return {}
         state, found = self._state, {}
-        for node in sorted(state.members) if self._devices else ():
+        for node in sorted(state.members):
             said = state.membership.content(node)
             reads = self.reads if node == state.node else said is not None and said.reads_pill
             if ((why := self.objection(node)) or reads) and not state.off_nodes.is_off(node):

@@ -179,7 +179,9 @@ class HeldPrimaries:
             )
             self._records.append(watched.incident)
         watched.stops_ms = [at for at in watched.stops_ms if now - at < STOPS_SPAN_MS]
-        obstacle = self._obstacle(name, self._actions(now)) or LASTING * (len(watched.stops_ms) >= STOP_TRIES_MAX)
+        obstacle = self._obstacle(name, self._actions(now))
+        if not obstacle and len(watched.stops_ms) >= STOP_TRIES_MAX:
+            obstacle = LASTING
         watched.found = HeldPrimary(resource=name, obstacle=obstacle)
         if not obstacle:
             watched.stops_ms.append(now)

@@ -354,7 +354,9 @@ def _unpromised(machines: Machines, summary: Summary) -> Iterator[Notice]:
     """Which nodes are not taken over without fencing. With fencing, they are among the nodes that cannot be fenced."""
     state = machines.state
     values = properties(state.log.cib)
-    for node, why in () if values.has_fencing or values.is_in_maintenance else summary.unpromised.items():
+    if values.has_fencing or values.is_in_maintenance:
+        return
+    for node, why in summary.unpromised.items():
         yield Notice(NO_PROMISE, f"nothing starts while {node} is lost, because {why}; {way_out(node)}", node)
 
 

@@ -69,7 +69,8 @@ class Layout(Snapshot):
         config, asked, resources = self._config, self._asked, segment.witnessed
         of_peers = {entry.name: [*map(ip_address, entry.addresses)] for entry in config.peers}
         near = (next((ip for ip in of_peers.get(peer, ()) if self._is_near(link, ip)), None) for peer in asked.peers)
-        targets = (one for group in (config.ping.targets.values() if config.ping else ()) for one in group)
+        groups = config.ping.targets.values() if config.ping else ()
+        targets = (one for group in groups for one in group)
         sources = {one.ip for one in self._assigned if one.index == link.index}
         of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in sources]
         named = (ip_address(one) for name in resources for one in asked.ping_nodes.get(name, ()))
@@ -79,7 +80,8 @@ class Layout(Snapshot):
         routes = [one for one in routes if one.ip.version in versions] or routes
         widest = [one.ip for one in routes if one.prefix == min(other.prefix for other in routes)]
         reached = {address for report in asked.reports for address in report.reached}
-        known = (one.address for one in (before.gateways if before else ()) if one.has_arp)
+        earlier_gateways = before.gateways if before else ()
+        known = (one.address for one in earlier_gateways if one.has_arp)
         former = (ip_address(address) for address in known if link.flaw or address in reached)
         outside = self.ways(link, [*former, *widest]) + self.ways(link, map(ip_address, of_cluster), are_near=False)
         return segment._replace(

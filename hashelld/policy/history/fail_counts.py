@@ -61,8 +61,10 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
 
 def _span_ms(notes: Observation, item: Item, at: int) -> int:
     """The failure-timeout on a node. Time does not prove that a resource has stopped, so a failed stop has none."""
+    if not item.failure_timeout_ms:
+        return 0
     is_stuck = False
-    for one in notes.histories[at].get(item.history_id, ()) if item.failure_timeout_ms else ():
+    for one in notes.histories[at].get(item.history_id, ()):
         if not one.interval_ms and (one.finds_stopped or one.operation in ("start", "stop")):
             is_stuck = is_weighed(notes.situation, item, one)
     return 0 if is_stuck else item.failure_timeout_ms

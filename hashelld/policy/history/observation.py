@@ -180,8 +180,10 @@ def _place_pending(results: list[ActionResult]) -> None:
 
 
 def _counts(node: Node) -> dict[str, list[FailureCount]]:
+    if node.view is None:
+        return {}
     found: dict[str, list[FailureCount]] = {}
-    for count in () if node.view is None else node.view.status.failures:
+    for count in node.view.status.failures:
         names = {str(count.resource), without_number(count.resource)}
         for name in names:
             found.setdefault(name, []).append(count)

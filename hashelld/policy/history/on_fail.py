@@ -127,7 +127,9 @@ def is_graver(word: str, than: str) -> bool:
 def can_fence(situation: Situation, node: Node) -> bool:
     """Can the node be fenced now? A guest is fenced by stopping its container, so its hosts decide."""
     if node.is_guest:
-        hosts = [situation.nodes[at] for at in (() if node.guest is None else node.guest.active)]
+        if node.guest is None:
+            return True
+        hosts = [situation.nodes[at] for at in node.guest.active]
         return all(host.is_online or (not host.is_guest and can_fence(situation, host)) for host in hosts)
     settings = situation.settings
     if not settings.has_fencing or not (situation.has_device or settings.has_watchdog):

@@ -48,9 +48,10 @@ def note_old_copies(situation: Situation) -> None:
             continue
         if item.active:
             item.old_on = tuple(at for at in item.active if item.is_removed or _is_changed(situation, item, at))
-        for at, results in item.results.items() if item.is_removed else ():
-            if at not in item.active:
-                stopped[at] = max([stopped.get(at, 0), *(one.call for one in results if one.operation == "stop")])
+        if item.is_removed:
+            for at, results in item.results.items():
+                if at not in item.active:
+                    stopped[at] = max([stopped.get(at, 0), *(one.call for one in results if one.operation == "stop")])
     for at, call in stopped.items():
         if call:
             _probe_again(situation, at, call)
@@ -197,7 +198,10 @@ class Renames:
         return True
 
     def _event(self, old: Item, at: int, steps: list[Step], *, is_held: bool) -> Step:
-        event = self._graph.add(ActionKind.PSEUDO, None, None, OLD_STOPPED, PSEUDO | RUNNABLE | BUSY * is_held)
+        flags = PSEUDO | RUNNABLE
+        if is_held:
+            flags |= BUSY
+        event = self._graph.add(ActionKind.PSEUDO, None, None, OLD_STOPPED, flags)
         event.reason = f"the stop of {old.called} on {self._situation.node_id(at)}, which may be the same service"
         if old.is_removed and not self._situation.settings.stops_removed:
             event.reason += "; stop-orphan-resources is false"

@@ -59,7 +59,9 @@ def _add_base_scores(situation: Situation) -> None:
     bases = {
         situation.node_by_id[name]: score for name, score in worth.items() if score and name in situation.node_by_id
     }
-    for item in situation.items if bases else ():
+    if not bases:
+        return
+    for item in situation.items:
         for node, score in bases.items():
             item.table.shift(node, score)
             if item.table.allows(node):

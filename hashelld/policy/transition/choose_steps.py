@@ -160,7 +160,9 @@ def _drop_announcements(kept: dict[int, Step]) -> None:
 def _hold_rounds(kept: dict[int, Step], closing: list[Step]) -> None:
     """If the notifications after a task are held back, so is the task on all instances: nobody would be told of it."""
     held = {(_clone_of(step), step.meta["notify_operation"]) for step in closing if step.index not in kept}
-    for step in kept.values() if held else ():
+    if not held:
+        return
+    for step in kept.values():
         if (_clone_of(step), step.task) in held and step.node is not None:
             step.flags |= BUSY
 

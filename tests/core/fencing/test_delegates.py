@@ -71,7 +71,8 @@ def test_a_member_kills_an_agent_that_must_not_act_any_more(event):
     rig.calls.on_time()
     assert rig.take().of(KillAgent) == [KillAgent(1)]
     rig.calls.on_agent_ended(AgentEnded(run=1, rc=None))
-    assert [answer.error for _, answer in rig.take().sent] == ["the call was cancelled"] * (rig.state.epoch == EPOCH)
+    errors = ["the call was cancelled"] if rig.state.epoch == EPOCH else []
+    assert [answer.error for _, answer in rig.take().sent] == errors
 
 
 def test_a_member_restores_power_without_its_dc_and_whatever_other_call_is_cancelled():

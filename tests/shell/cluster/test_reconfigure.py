@@ -48,7 +48,7 @@ def read(text: str, node: str = "node1") -> DaemonConfig:
     ],
 )
 def test_a_set_of_timers_counts_however_the_file_is_written(text: str, name: str) -> None:
-    watchdog = "[watchdog]\n" * ("watchdog" in text)
+    watchdog = "[watchdog]\n" if "watchdog" in text else ""
     wanted = to_settings(read(f'[cluster]\ntimers = "{name}"\n{NODES}{watchdog}')).timings_digest
     changed = with_timers(text, name)
     assert to_settings(read(changed)).timings_digest == wanted
@@ -144,7 +144,7 @@ def test_a_file_may_catch_up_with_the_cluster() -> None:
 def test_longer_timers_must_not_take_away_the_protection_of_a_takeover(rest: str, properties: str, advice: str) -> None:
     cib = Shell(f"property {properties}\n").session.cib()
     found = list(checks.of_takeover(read(NODES + rest), read(with_timers(NODES + rest, "cloud")), cib))
-    assert [advice in one for one in found] == [True] * bool(advice)
+    assert [advice in one for one in found] == ([True] if advice else [])
 
 
 def test_a_machine_needs_its_addresses_and_a_service_that_leaves_resources() -> None:

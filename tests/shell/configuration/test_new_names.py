@@ -156,7 +156,7 @@ def test_a_copy_of_an_imported_cluster_is_not_taken_for_the_old_pacemaker() -> N
 def test_an_older_pacemaker_is_said_to_ignore_a_new_name(text: str, is_ignored: bool) -> None:
     cib = configuration(f"property {text}")
     found = own_options.diagnostics(Session(Pacemaker()), cib)
-    assert [one.hint for one in found] == ["write stonith-action"] * is_ignored
+    assert [one.hint for one in found] == (["write stonith-action"] if is_ignored else [])
     assert not own_options.diagnostics(Session(MemoryClient()), cib)
 
 

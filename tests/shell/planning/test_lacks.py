@@ -106,7 +106,8 @@ def test_a_start_that_fails_leaves_a_service_down_or_sends_it_on(kind: str) -> N
 @pytest.mark.parametrize("kind", [AGENT, SECRET])
 @pytest.mark.parametrize(("votes", "nodes"), [(TWO, ()), (THREE, (N3,)), (FIVE, (N3,))])
 def test_a_node_that_cannot_call_the_agent_is_skipped(kind: str, votes: Electorate, nodes: tuple[str, ...]) -> None:
-    shell = cluster(votes, POWER + "location last web 10: node3\n" * bool(nodes), node2=lacking(kind))
+    location = "location last web 10: node3\n" if nodes else ""
+    shell = cluster(votes, POWER + location, node2=lacking(kind))
     found = loss(shell)
     assert nodes or found.services[0].why == f"node2 lacks the {kind} x, which web needs"
     assert (found.services[0].nodes, found.fails) == (nodes, not nodes)
@@ -187,9 +188,10 @@ def test_an_arbiter_votes_only_for_a_node_that_reaches_it(votes: Electorate) -> 
     assert cause.endswith("so it cannot count on its vote")
     assert effect == "web would stop with the loss of its node: the other nodes would have no quorum"
     assert "no quorum" in refusal(shell, "cluster crash-test split --dry-run")
-    status, notice = shell.client.status, "the quorum disk has no vote here" * (votes is WITH_DISK)
+    status = shell.client.status
+    notice = "the quorum disk has no vote here" if votes is WITH_DISK else ""
     quorum = replace(status.quorum, disk=notice)
-    shell.client.status = replace(status, node=N2, quorum=quorum, notices=(notice,) * bool(notice))
+    shell.client.status = replace(status, node=N2, quorum=quorum, notices=(notice,) if notice else ())
     set_up(shell, is_arbiter_heard=False)
     assert (readiness(shell), findings(shell)) == (first, told)
 

@@ -320,4 +320,4 @@ def test_sbd_works_while_most_of_its_disks_do(disks: str, lost: str, *, is_worki
 
     health = Nodes(f'{ON}primitive pill stonith:fence_sbd params devices="{disks}"', sbd).check()
     warning = "the SBD disk /b fails on node2; pill still fences through the other disks"
-    assert (health.is_working, said(health, "warning")) == (is_working, [warning] * is_working)
+    assert (health.is_working, said(health, "warning")) == (is_working, [warning] if is_working else [])

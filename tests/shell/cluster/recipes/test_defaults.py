@@ -78,7 +78,8 @@ def test_a_healthy_service_does_not_move_to_balance_the_load() -> None:
 def test_the_address_leaves_a_node_whose_url_fails_but_never_stops(name: str, server: str) -> None:
     assert not any("url" in one for one in homes(view(name)))
     state = f"active x-ip on n1\nactive {server} on n1\nactive x-url on n1\n"
-    state += "active x on n2\nactive x-url on n2\n" * (name == "haproxy")
+    if name == "haproxy":
+        state += "active x on n2\nactive x-url on n2\n"
     assert homes(view(name, state, url=URL))["x-ip"] == "n1"
     state += "failed x-url monitor on n1\n"
     assert homes(view(name, state, url=URL))["x-ip"] == "n2"

@@ -66,7 +66,8 @@ def incident(kind: str, ago_s: int, for_s: int = 1, node: NodeId = N2, **fields)
 
 
 def failure(ago_s: int, resource: str = "web", operation: str = "monitor", **fields) -> Incident:
-    usual = {"interval_ms": 10_000 * (operation == "monitor"), "outcome": RESTARTED, "status": "complete", "rc": 1}
+    interval_ms = 10_000 if operation == "monitor" else 0
+    usual = {"interval_ms": interval_ms, "outcome": RESTARTED, "status": "complete", "rc": 1}
     usual["is_tracked"] = True
     return incident(FAILURE, ago_s, resource=resource, operation=operation, **usual | {"reason": MEMORY} | fields)
 

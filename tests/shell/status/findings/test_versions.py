@@ -31,5 +31,6 @@ def test_the_status_names_the_version_of_each_node_and_check_ignores_it(versions
     links = tuple(replace(link, daemon_version=version) for link, version in zip(status.links, others, strict=True))
     shell.client.status = replace(status, daemon_version=own, links=links)
     shown = report(shell.session)
-    assert [(one.state, one.text) for one in shown.findings if one.kind == "version"] == [(NOTE, text)] * bool(text)
+    expected = [(NOTE, text)] if text else []
+    assert [(one.state, one.text) for one in shown.findings if one.kind == "version"] == expected
     assert "version" not in {one.kind for one in judge(shown).findings}

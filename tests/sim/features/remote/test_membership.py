@@ -141,7 +141,12 @@ def test_clones_run_on_it_and_fencing_devices_do_not() -> None:
     site = Site()
     site.world.cloned.add("copy")
     probed: set[str] = set()
-    site.world.on_ended.append(lambda node, process, _: probed.update([process.instance] * (node == N3)))
+
+    def note_probe(node, process, _rc) -> None:
+        if node == N3:
+            probed.add(process.instance)
+
+    site.world.on_ended.append(note_probe)
     site.configure("primitive copy Dummy\nclone copies copy\nlocation near fencing inf: n3")
     site.told("resource refresh")
     site.world.run(REST_MS)

@@ -105,7 +105,7 @@ def test_only_levels_without_a_pill_fence_a_node_that_reads_none(topology: str, 
     assert bool(unsafe(world, dc)) is not is_covered
     world.host(lost).pause()
     world.run(LONG_MS)
-    assert [one.by for one in confirmations(world, dc) if one.node == lost] == ["power"] * is_covered
+    assert [one.by for one in confirmations(world, dc) if one.node == lost] == (["power"] if is_covered else [])
     assert not world.slots
 
 
