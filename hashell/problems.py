@@ -12,7 +12,7 @@ import msgspec
 
 
 if TYPE_CHECKING:
-    from hashelld.cib.lang.diagnostic import Diagnostic
+    from hashelld.cib.diagnostic import Diagnostic
 
 
 _WITHOUT_ID: Final = frozenset(
@@ -33,7 +33,7 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True):
 
 def problems_of(diagnostics: Sequence[Diagnostic], text: str = "", file: str = "") -> tuple[Problem, ...]:
     """Diagnostics about a text as problems; of very many, the first ones. Only a text with a `file` has lines."""
-    from hashelld.cib.lang.diagnostic import all_rendered
+    from hashelld.cib.diagnostic import all_rendered
 
     texts = all_rendered(diagnostics, _said)
     owners = _Owners(text if any(one.line and not one.object for one in diagnostics) else "")

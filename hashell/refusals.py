@@ -6,9 +6,9 @@ from typing import Final
 
 from hashell.errors import HashellError, Refused, SignedOut, TimedOut
 from hashell.problems import Problem, problems_of
+from hashelld.cib.diagnostic import Diagnostic, render
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, apply, touched
-from hashelld.cib.lang.diagnostic import Diagnostic, render
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire import client as wire
 

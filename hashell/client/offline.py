@@ -16,8 +16,8 @@ from hashell.client.offline_commit import Known, locked
 from hashell.errors import Refused
 from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.problems import problems_of
+from hashelld.cib.diagnostic import all_rendered, errors, render
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import all_rendered, errors, render
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.cib.xml.tree import Element, XmlRefused
 from hashelld.config.reading import BYTES_MAX

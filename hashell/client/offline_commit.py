@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Final
 
+from hashelld.cib.diagnostic import errors, render
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, apply, touched
-from hashelld.cib.lang.diagnostic import errors, render
 from hashelld.model.ids import Version
 from hashelld.wire import client as wire
 from hashelld.wire.log import Author

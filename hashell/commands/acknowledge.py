@@ -15,8 +15,8 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.findings.facts import DAY_MS
 from hashell.status.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.resources import containers_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import KINDS, Incident

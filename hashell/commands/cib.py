@@ -22,11 +22,11 @@ from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Tabl
 from hashell.problems import problems_of
 from hashell.session.session import Session
 from hashell.views.times import local_time
-from hashelld.cib.diff import difference, rebase, unified
+from hashelld.cib.diagnostic import errors, render, suggest
+from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.diagnostic import errors, render, suggest
-from hashelld.cib.lang.format import format_cib
+from hashelld.cib.lang.format import format_cib, unified
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.procedures import with_records_of, without_records

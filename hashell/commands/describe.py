@@ -14,7 +14,7 @@ from hashell.problems import Problem
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.description import NODE, OBJECT, RESOURCE, commands_for, described
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.model.ids import without_number
 from hashelld.wire.client import StatusIs
 

@@ -13,7 +13,7 @@ from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 
 
 def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:

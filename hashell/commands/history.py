@@ -26,10 +26,9 @@ from hashell.status.results import answer_of, answer_told, operations_between
 from hashell.status.window import is_shown, matches, moment_of, newest
 from hashell.views.events import Event
 from hashell.views.times import local_time
-from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
-from hashelld.cib.lang.format import format_cib
+from hashelld.cib.lang.format import format_cib, unified
 from hashelld.cib.resources import members_of
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 

@@ -14,7 +14,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session.session import Session
 from hashell.settings import KNOWN, read_settings, settings_path, unused_settings, write_settings
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 
 
 LEVEL = "options"

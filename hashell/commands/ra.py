@@ -16,7 +16,7 @@ from hashell.grammar.value_kinds import AgentParameter
 from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.verify.agents import is_needed
 from hashelld.model.abilities import abilities_of, is_board
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask

@@ -31,9 +31,9 @@ from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Tabl
 from hashell.session.intent import Foreseen
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import RSC_DEFAULTS
 from hashelld.cib.edit import Edit, apply
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.model.secrecy.known import Known

@@ -24,7 +24,7 @@ from hashell.grammar.mistake import BadLine, Mistake, render
 from hashell.grammar.registry import LEVELS, Command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import quote, split
-from hashelld.cib.lang.diagnostic import nearest
+from hashelld.cib.diagnostic import nearest
 from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_command

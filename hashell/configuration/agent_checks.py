@@ -12,8 +12,8 @@ from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import effective_agent, members_of
 from hashelld.cib.verify.agents import MetadataOf, short_stop_hint, verify_agents
 from hashelld.model.metadata import Metadata, advised_timeouts

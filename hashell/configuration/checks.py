@@ -17,9 +17,9 @@ from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.problems import problems_of
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashelld.cib.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import effective_agent, is_device

@@ -16,9 +16,9 @@ from hashell.grammar.kinds import choice
 from hashell.session.draft import refuse_stars
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.merging import merge_properties
 from hashelld.cib.lang.parse import parse_text

@@ -13,7 +13,7 @@ from hashell.grammar.kinds import Kind, node_candidates
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.pattern import pattern

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.administration import Alert
 from hashelld.model.resource import AttributeSet, Primitive, Resource, Template, pairs_of
 from hashelld.model.secrecy.texts import REFERENCE

@@ -13,8 +13,8 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.references import names_in, referrers
 from hashelld.cib.resources import is_promotable
 from hashelld.model.resource import Primitive, Tag

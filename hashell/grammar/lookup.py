@@ -19,7 +19,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.search import options_named, search
 from hashell.grammar.topics import TOPICS, Topic, topic_of
 from hashell.outcomes import Candidate, Help, HelpPart
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 
 
 ALL: Final = "all"

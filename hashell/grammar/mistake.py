@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.errors import NEXT_ERROR, Usage
 from hashell.problems import Problem
-from hashelld.cib.lang.diagnostic import nearest, suggest
+from hashelld.cib.diagnostic import nearest, suggest
 
 
 SHOWN_MAX: Final = 20

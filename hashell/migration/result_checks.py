@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Final
 
 from hashell.migration.account import Account
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import outermost_of

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from hashell.errors import NoSuch, Refused
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, without_number

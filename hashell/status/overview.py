@@ -23,7 +23,6 @@ from hashell.status.findings.find import critical_fault, find, find_without_reso
 from hashell.status.kept import Kept, own_cache
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
@@ -34,7 +33,7 @@ from hashelld.io.plans.effort import bounded
 from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
+from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, format_agent
 from hashelld.model.score import INFINITY
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.unsupported import Unsupported

@@ -7,9 +7,9 @@ from collections.abc import Iterable, Mapping
 import msgspec
 
 from hashelld.cib.containing import heirs, redirected
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, names_for_edits
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.path import get_path, set_path, unset_path
 from hashelld.cib.references import children_of, names_in, parts_of, referrers
 from hashelld.cib.removal import names_any, without

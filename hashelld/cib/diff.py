@@ -1,4 +1,4 @@
-"""Compares two configurations, as edits or as text, and applies edits to a configuration that has changed since."""
+"""Compares two configurations, and applies edits to a configuration that has changed since."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ import msgspec
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Delete, Edit, Put, apply, names_for_edits
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.values import merged_values
 from hashelld.model.node import Node
 from hashelld.model.resource import NvPair
@@ -59,17 +58,6 @@ def _longest_rising(places: list[tuple[str, int]]) -> frozenset[str]:
         kept.add(places[at][0])
         at = previous[at]
     return frozenset(kept)
-
-
-def unified(old: Cib, new: Cib, old_name: str = "old", new_name: str = "new", context: int = 3) -> str:
-    """The difference as a unified diff in the configure language; empty if there is none."""
-    # Imported here, because every commit loads the rest of this file.
-    from difflib import unified_diff
-
-    lines = unified_diff(
-        format_cib(old).splitlines(), format_cib(new).splitlines(), old_name, new_name, n=context, lineterm=""
-    )
-    return "".join(f"{line}\n" for line in lines)
 
 
 def rebase(base: Cib, theirs: Cib, edits: tuple[Edit, ...]) -> tuple[tuple[Edit, ...], tuple[Conflict, ...]]:

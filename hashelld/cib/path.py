@@ -4,14 +4,25 @@ from __future__ import annotations
 
 import msgspec
 
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, Put
-from hashelld.cib.lang.attributes import META, OPERATION_OPTIONS, PARAMS
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.setting import Edits, set_meta, set_param, unset_meta, unset_param
 from hashelld.model.duration import parse_duration
 from hashelld.model.options import operation_attribute
-from hashelld.model.resource import NvPair, Operation, Primitive, Resource, Template, pairs_of, value_of, with_value
+from hashelld.model.resource import (
+    META,
+    OPERATION_OPTIONS,
+    PARAMS,
+    NvPair,
+    Operation,
+    Primitive,
+    Resource,
+    Template,
+    pairs_of,
+    value_of,
+    with_value,
+)
 
 
 def set_path(cib: Cib, path: str, value: str) -> Edits:

@@ -10,19 +10,29 @@ Only the policy engine evaluates rules: it merges the sets that apply at its tim
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from enum import Enum
 from functools import lru_cache
+from types import MappingProxyType
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.attribute_sets import AttributeSets, ranked
-from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.model.duration import parse_duration
 from hashelld.model.option import Option, parse_boolean
-from hashelld.model.options import NEW_NAMES, cluster_property, property_names
+from hashelld.model.options import (
+    CLUSTER_PROPERTIES,
+    META_ATTRIBUTES,
+    NEW_NAMES,
+    OPERATION_ATTRIBUTES,
+    cluster_property,
+    meta_attribute,
+    operation_attribute,
+    property_names,
+)
 from hashelld.model.resource import NvPair
 from hashelld.model.score import Score, parse_score
 
@@ -56,6 +66,14 @@ NEW_WIN: Final = "win"
 NEW_IGNORED: Final = "ignored"
 """The values of `Properties.new_names`: as in Pacemaker since 3.0.2, and as in earlier ones."""
 _DIGITS_MAX: Final = 18
+KNOWN: Final = MappingProxyType[str, tuple[Callable[[str], Option | None], tuple[Option, ...]]](
+    {
+        PROPERTY: (cluster_property, CLUSTER_PROPERTIES),
+        RSC_DEFAULTS: (meta_attribute, META_ATTRIBUTES),
+        OP_DEFAULTS: (operation_attribute, OPERATION_ATTRIBUTES),
+    }
+)
+"""How to look up a name in each kind of property set, and all known options."""
 
 
 class NoQuorum(Enum):
@@ -321,3 +339,10 @@ def _span_ms(values: Values, name: str) -> int:
 def _signed_span_ms(values: Values, name: str) -> int:
     given = (values.given(name) or "").strip()
     return -(parse_duration(given[1:]) or 0) if given.startswith("-") else _span_ms(values, name)
+
+
+def is_closed(properties: Properties) -> bool:
+    """Does the set have only known names? Agents keep properties of their own in additional sets."""
+    return properties.kind in (RSC_DEFAULTS, OP_DEFAULTS) or (
+        properties.kind == PROPERTY and properties.id == DEFAULT_SETS[PROPERTY]
+    )

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.properties import names_in, with_property
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node

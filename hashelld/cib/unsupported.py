@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from hashelld.cib.attribute_sets import UNSET, AttributeSets
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import effective_agent, members_of, parameter_sets, parents_of, template_of
 from hashelld.model.pattern import pattern

@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 
 import msgspec
 
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.config.arbiters import PingTable, check_arbiter, ping_settings
 from hashelld.config.limits import (
     CLUSTER_NAME_BYTES_MAX,

@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.features import FEATURES

@@ -9,6 +9,5 @@ from __future__ import annotations
 import difflib  # noqa: F401
 import hashlib  # noqa: F401
 
-import hashelld.cib.lang.fragment
 import hashelld.model.typography
 import hashelld.policy.dates  # noqa: F401

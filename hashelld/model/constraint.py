@@ -4,12 +4,19 @@ A constraint names its resources either individually or in `sets`, never both. I
 or a template, which stands for all the resources that have it.
 """
 
+from typing import Final
+
 import msgspec
 
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Unknown
 from hashelld.model.rule import Rule
 from hashelld.model.written import Written
+
+
+KINDS: Final = ("Mandatory", "Optional", "Serialize")
+LOSS_POLICIES: Final = ("stop", "demote", "fence", "freeze")
+ACTIONS: Final = ("start", "stop", "promote", "demote")
 
 
 class ResourceSet(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

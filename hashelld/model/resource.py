@@ -16,6 +16,19 @@ from hashelld.model.written import Arranged, Written
 
 
 RETRIES_META: Final = "monitor-retries"
+PARAMS, META, UTILIZATION, ATTRIBUTES = "params", "meta", "utilization", "attributes"
+OPERATION_OPTIONS: Final = (
+    "interval",
+    "timeout",
+    "start-delay",
+    "interval-origin",
+    "on-fail",
+    "enabled",
+    "record-pending",
+    "role",
+    "requires",
+    "description",
+)
 
 
 class Agent(msgspec.Struct, frozen=True, array_like=True):
@@ -201,3 +214,9 @@ def with_value(sets: tuple[AttributeSet, ...], name: str, value: str | None) -> 
     if not sets or sets[0].id_ref or sets[0].rules:
         return (AttributeSet((added,)), *sets)
     return (msgspec.structs.replace(sets[0], pairs=(*sets[0].pairs, added)), *sets[1:])
+
+
+def format_agent(agent: Agent) -> str:
+    """The agent as the configure language writes it, without `ocf:heartbeat:` if the type alone means the same."""
+    is_default = (agent.standard, agent.provider) in (("ocf", "heartbeat"), ("", ""))
+    return agent.type if is_default and not agent.type.startswith("fence_") else str(agent)

@@ -12,6 +12,9 @@ import msgspec
 
 NESTING_MAX: Final = 50
 """Levels of rules inside a rule. In XML, 12 more levels may be around and inside them, and 64 can be read."""
+EXISTENCE: Final = ("defined", "not_defined")
+COMPARISONS: Final = ("lt", "gt", "lte", "gte", "eq", "ne")
+TYPES: Final = ("string", "integer", "number", "version")
 
 
 class AttributeTest(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag_field="kind", tag="attribute"):

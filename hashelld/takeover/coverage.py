@@ -13,8 +13,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.verify.verifier import remote_nodes_of

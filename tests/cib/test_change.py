@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib import change
-from hashelld.cib.diff import difference, rebase, unified
+from hashelld.cib.diff import difference, rebase
 from hashelld.cib.edit import Delete, EditRefused, Put, apply
-from hashelld.cib.lang.format import format_cib, format_object
+from hashelld.cib.lang.format import format_cib, format_object, unified
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hashell.client.agents import InstalledAgents
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.references import children_of

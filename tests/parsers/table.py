@@ -42,7 +42,7 @@ from hashell.settings import prefer
 from hashell.views.render import show
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import FixedAnswer
-from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects

@@ -6,10 +6,10 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
+from hashelld.cib.diagnostic import render
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.diagnostic import render
 from hashelld.cib.lang.format import format_cib, format_object, keyword_of
 from hashelld.cib.lang.lower import Mode, lower, read_cib
 from hashelld.cib.lang.parse import parse_text

@@ -16,10 +16,10 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
 from hashelld import __version__
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply, touched
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import ClusterView, NodeView

@@ -31,7 +31,7 @@ In the daemon and the library that both programs share:
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
 - Ask a network who has an address: `hashelld/io/addresses/duplicates.py`
 - Make a checksum: `hashelld/model/checksum.py`
-- Suggest a word for a misspelled one: `suggest` in `hashelld/cib/lang/diagnostic.py`; to correct a command, `nearest`
+- Suggest a word for a misspelled one: `suggest` in `hashelld/cib/diagnostic.py`; to correct a command, `nearest`
 - Ask whether an action or a result is a probe: `is_probe` in `hashelld/model/action.py` and
   `hashelld/model/history.py`
 - Name the attribute of a promotion score: `PROMOTION_SCORE` in `hashelld/model/score.py`

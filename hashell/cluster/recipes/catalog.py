@@ -12,7 +12,7 @@ from hashell.cluster.recipes.recipe import Recipe, read_recipe
 from hashell.errors import NoSuch, Refused
 from hashell.files import read_file
 from hashell.settings import settings_path
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 
 
 OWN: Final = "hashell"

@@ -19,7 +19,7 @@ from hashell.distributions import fitted
 from hashell.errors import Refused, Usage
 from hashell.grammar.words import quote, split
 from hashell.settings import HASHELLD, PACEMAKER
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.units import UNIT_TIMEOUT
 

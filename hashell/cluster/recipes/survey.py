@@ -18,7 +18,7 @@ from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.script import Script
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.model.wording import listed
 
 

@@ -17,7 +17,7 @@ from hashell.cluster.recipes.survey import Point, survey
 from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.cluster.ssh.script import Script
 from hashell.planning.lacks import Lacks
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import effective_agent
 from hashelld.model.resource import Primitive
 from hashelld.wire.self_check import AGENT, UNIT

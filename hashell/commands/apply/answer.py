@@ -9,8 +9,8 @@ from hashell.outcomes import Message, Planned
 from hashell.planning.interruptions import interrupted
 from hashell.session.session import Session
 from hashell.views.redaction.typed import without_secrets
-from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib, key_of
+from hashelld.cib.lang.format import unified
 from hashelld.cib.reasons import known_in
 from hashelld.cib.resources import is_device
 from hashelld.model.ids import Version, without_number

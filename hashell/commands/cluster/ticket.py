@@ -13,7 +13,7 @@ from hashell.planning.tickets import ticket_lines
 from hashell.session.names import refuse_option
 from hashell.session.session import Session
 from hashell.views.status import ticket_cells
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.wire.client import Done, SetTicket
 
 

@@ -12,8 +12,7 @@ from hashell.grammar.kinds import ShowSecrets, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
-from hashelld.cib.diff import unified
-from hashelld.cib.lang.format import format_cib
+from hashelld.cib.lang.format import format_cib, unified
 from hashelld.model.wording import counted
 
 

@@ -28,9 +28,9 @@ from hashell.grammar.secrecy import obscured
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.intent import Intent
 from hashell.session.session import Session
-from hashelld.cib.diff import difference, unified
+from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
+from hashelld.cib.lang.format import format_cib, unified
 from hashelld.cib.procedures import without_records
 from hashelld.cib.xml.tree import writable
 from hashelld.model.controls import SIGNS

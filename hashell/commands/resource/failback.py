@@ -13,7 +13,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 
 
 AUTO, MANUAL = "auto", "manual"

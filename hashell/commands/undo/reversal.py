@@ -13,9 +13,10 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashell.status.entries import at_version, find
-from hashelld.cib.diff import Conflict, difference, rebase, unified
+from hashelld.cib.diff import Conflict, difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import apply, touched
+from hashelld.cib.lang.format import unified
 from hashelld.cib.procedures import SET_IDS
 from hashelld.cib.references import names_in
 from hashelld.model.wording import listed, stated

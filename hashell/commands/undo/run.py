@@ -31,9 +31,10 @@ from hashell.planning.wait import settle
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.views.redaction.typed import without_secrets
-from hashelld.cib.diff import difference, unified
+from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.lang.format import unified
 from hashelld.cib.moves import is_move
 from hashelld.cib.resources import members_of
 from hashelld.cib.rights.rules import Account, rights_of

@@ -13,8 +13,8 @@ from hashelld.agents.shims.declared import WITH_H
 from hashelld.agents.shims.declared_resource import OUTPUT
 from hashelld.agents.shims.options import Command, Known, Options
 from hashelld.answers.results import Reply
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.cib.xml.document import read_whole

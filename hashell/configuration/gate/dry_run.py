@@ -25,8 +25,9 @@ from hashell.planning.obstacles.words import in_preview
 from hashell.session.draft import edited
 from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
-from hashelld.cib.diff import difference, unified
+from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
+from hashelld.cib.lang.format import unified
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.graph import Transition
 from hashelld.wire.client import HIDDEN_QUORUM

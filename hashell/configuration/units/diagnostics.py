@@ -11,8 +11,8 @@ from hashell.client.units import UnitFacts
 from hashell.configuration.units.flaws import FlawKind, UnitFlaw, flaws_of
 from hashell.configuration.units.resources import UnitResources
 from hashell.session.session import Session
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 
 
 LOOK_S: Final = 5.0

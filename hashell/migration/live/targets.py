@@ -42,8 +42,8 @@ from hashell.migration.timers import timers_line
 from hashell.session.session import Session
 from hashelld.agents.shims import ASKED, SHOWN
 from hashelld.agents.shims.scripts import MARK
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.new_names import marked
 from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
 from hashelld.cib.verify.configuration import verify

@@ -20,8 +20,8 @@ from hashell.planning.stale_copies import blocked_writes, unchecked
 from hashell.planning.tickets import depending, ticket_lines
 from hashell.planning.uncontrolled import Uncontrolled, uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.holds import holding, last_primaries
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident

@@ -13,13 +13,12 @@ from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.web.forms.fields import FORCE, ask_options, field_of, sentence
 from hashell.web.forms.form import Field, Form
-from hashelld.cib.lang.attributes import PARAMS
 from hashelld.cib.resources import inherited_meta
 from hashelld.cib.setting import is_conditional, with_plain_value
 from hashelld.cib.verify.agents import is_needed
 from hashelld.model.metadata import Parameter
 from hashelld.model.options import META_ATTRIBUTES
-from hashelld.model.resource import Agent, AttributeSet, Clone, Resource, pairs_of, with_value
+from hashelld.model.resource import PARAMS, Agent, AttributeSet, Clone, Resource, pairs_of, with_value
 from hashelld.model.wording import listed
 
 

@@ -12,8 +12,8 @@ from hashell.web.forms.fields import FORCE
 from hashell.web.forms.form import Change, Field, Form
 from hashell.web.forms.operations import ROW
 from hashelld.cib.containing import following
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.lang.lower import Mode, locate, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.lang.tokens import scan

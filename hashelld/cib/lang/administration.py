@@ -7,12 +7,13 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.lang.attributes import ATTRIBUTES, META, Body, read_set
+from hashelld.cib.lang.attributes import Body, read_set
 from hashelld.cib.lang.cursor import Cursor
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.administration import AclTarget, Alert, FencingLevel, Recipient, Topology
 from hashelld.model.ids import NodeId, ResourceId, is_account, is_id
 from hashelld.model.pattern import pattern
+from hashelld.model.resource import ATTRIBUTES, META
 from hashelld.model.written import layout_of
 
 

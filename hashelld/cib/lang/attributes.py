@@ -7,11 +7,19 @@ from typing import Final
 from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
 from hashelld.cib.lang.rules import RULE, read_rules
 from hashelld.cib.lang.tokens import Word
-from hashelld.model.resource import AttributeSet, NvPair, Operation
+from hashelld.model.resource import (
+    ATTRIBUTES,
+    META,
+    OPERATION_OPTIONS,
+    PARAMS,
+    UTILIZATION,
+    AttributeSet,
+    NvPair,
+    Operation,
+)
 from hashelld.model.written import layout_of
 
 
-PARAMS, META, UTILIZATION, ATTRIBUTES = "params", "meta", "utilization", "attributes"
 OPERATIONS: Final = "operations"
 XML_ATTRIBUTES, XML_CHILD = "xml_attributes", "xml_child"
 
@@ -21,19 +29,6 @@ PRIMITIVE_SECTIONS: Final = frozenset({PARAMS, META, UTILIZATION, OPERATIONS, "o
 OPERATION_SECTIONS: Final = frozenset({"op_params", "op_meta"})
 
 _SECTIONS: Final = NODE_SECTIONS | PRIMITIVE_SECTIONS | OPERATION_SECTIONS
-
-OPERATION_OPTIONS: Final = (
-    "interval",
-    "timeout",
-    "start-delay",
-    "interval-origin",
-    "on-fail",
-    "enabled",
-    "record-pending",
-    "role",
-    "requires",
-    "description",
-)
 
 
 def read_set(cursor: Cursor, keywords: frozenset[str]) -> AttributeSet:

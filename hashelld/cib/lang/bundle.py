@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final, TypeVar
 
-from hashelld.cib.lang.attributes import META, PARAMS, Body, read_set
+from hashelld.cib.lang.attributes import Body, read_set
 from hashelld.cib.lang.cursor import Cursor
 from hashelld.model.ids import ResourceId
-from hashelld.model.resource import Bundle, PortMapping, StorageMapping
+from hashelld.model.resource import META, PARAMS, Bundle, PortMapping, StorageMapping
 
 
 CONTAINERS: Final = ("docker", "podman", "rkt")

@@ -11,17 +11,15 @@ from hashelld.cib.lang.cursor import Cursor
 from hashelld.cib.lang.rules import plain_score, read_rule_score, read_rules
 from hashelld.cib.lang.sets import REQUIRE_ALL, Member, SetReader
 from hashelld.cib.lang.tokens import Word
-from hashelld.model.constraint import Colocation, Location, Order, ResourceSet, TicketConstraint
+from hashelld.model.constraint import KINDS, LOSS_POLICIES, Colocation, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, is_id
 from hashelld.model.option import parse_boolean
 from hashelld.model.score import parse_score
 
 
-KINDS: Final = ("Mandatory", "Optional", "Serialize")
 LOCATION_OPTIONS: Final = ("resource-discovery",)
 DISCOVERY: Final = ("always", "never", "exclusive")
 COLOCATION_OPTIONS: Final = ("node-attribute", "influence")
-LOSS_POLICIES: Final = ("stop", "demote", "fence", "freeze")
 _PATTERN: Final = re.compile(r"/(.*)/\Z", re.DOTALL)
 
 _Options = tuple[tuple[str, str], ...]

@@ -7,7 +7,7 @@ from typing import Final, NoReturn
 
 import msgspec
 
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.ids import ID_LENGTH_MAX, is_id
 from hashelld.model.options import ROLES, canonical_role

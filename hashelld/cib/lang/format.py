@@ -6,24 +6,20 @@ from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
-from hashelld.cib.lang.attributes import (
-    ATTRIBUTES,
-    META,
-    OPERATIONS,
-    PARAMS,
-    UTILIZATION,
-    XML_ATTRIBUTES,
-    XML_CHILD,
-)
+from hashelld.cib.lang.attributes import OPERATIONS, XML_ATTRIBUTES, XML_CHILD
 from hashelld.cib.lang.format_administration import alert_lines, role_lines, target_line, topology_lines
 from hashelld.cib.lang.format_constraints import constraint_lines
 from hashelld.cib.lang.format_sets import Ids, format_operations, format_pair, format_rule, format_sets
-from hashelld.cib.lang.quoting import format_agent, quote_value, quote_word, quoted
+from hashelld.cib.lang.quoting import quote_value, quote_word, quoted
 from hashelld.cib.references import referred_ids
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology, Unmodelled
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.node import Node
 from hashelld.model.resource import (
+    ATTRIBUTES,
+    META,
+    PARAMS,
+    UTILIZATION,
     Bundle,
     Clone,
     Group,
@@ -34,6 +30,7 @@ from hashelld.model.resource import (
     Tag,
     Template,
     Unknown,
+    format_agent,
 )
 from hashelld.model.written import Arranged, arranged
 
@@ -246,3 +243,14 @@ def _rest(unknown: Unknown | None) -> Iterator[str]:
         yield " ".join((XML_ATTRIBUTES, *_given(unknown.attributes)))
     for child in unknown.children:
         yield f"{XML_CHILD} {quoted(child)}"
+
+
+def unified(old: Cib, new: Cib, old_name: str = "old", new_name: str = "new", context: int = 3) -> str:
+    """The difference as a unified diff in the configure language; empty if there is none."""
+    # Imported here, because most commands that load this file compare nothing.
+    from difflib import unified_diff
+
+    lines = unified_diff(
+        format_cib(old).splitlines(), format_cib(new).splitlines(), old_name, new_name, n=context, lineterm=""
+    )
+    return "".join(f"{line}\n" for line in lines)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashelld.cib.lang.administration import SELECT, TO
-from hashelld.cib.lang.attributes import ATTRIBUTES, META
 from hashelld.cib.lang.format_sets import Ids, format_sets
 from hashelld.cib.lang.quoting import is_bare_word, quote_value, quote_word
 from hashelld.cib.rights.shortcuts import shortcut_of
@@ -19,6 +18,7 @@ from hashelld.model.administration import (
     Topology,
 )
 from hashelld.model.number import is_number
+from hashelld.model.resource import ATTRIBUTES, META
 from hashelld.model.written import arranged
 
 

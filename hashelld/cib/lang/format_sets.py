@@ -8,9 +8,19 @@ from typing import Final, assert_never
 import msgspec
 
 from hashelld.cib.lang.quoting import is_bare_word, quote_value, quote_word, quoted
-from hashelld.cib.lang.rules import COMPARISONS, EXISTENCE, TEST_ID, VALUE_SOURCE
+from hashelld.cib.lang.rules import TEST_ID, VALUE_SOURCE
 from hashelld.model.resource import AttributeSet, NvPair, Operation
-from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, OperationTest, ResourceTest, Rule
+from hashelld.model.rule import (
+    COMPARISONS,
+    EXISTENCE,
+    AttributeTest,
+    Condition,
+    DateSpan,
+    DateTest,
+    OperationTest,
+    ResourceTest,
+    Rule,
+)
 from hashelld.model.score import INFINITY, parse_score
 
 

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.lang.attributes import XML_ATTRIBUTES, XML_CHILD
 from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.lang.rules import RULE, read_rules
 from hashelld.cib.lang.tokens import Word
 from hashelld.cib.lang.tree import Fragment

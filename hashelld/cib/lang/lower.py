@@ -8,9 +8,9 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib, Object, Properties, candidate_keys, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.merging import merge_node, merge_properties, replace_node
 from hashelld.cib.lang.mistakes import slips_in
 from hashelld.cib.lang.parse import parse_text

@@ -2,38 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from types import MappingProxyType
+from collections.abc import Iterator
 from typing import Final
 
 import msgspec
 
-from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.document import Properties
 from hashelld.cib.lang.tree import Statement
+from hashelld.cib.properties import KNOWN, is_closed
 from hashelld.model.obsolete import is_gone
-from hashelld.model.option import Option
-from hashelld.model.options import (
-    CLUSTER_PROPERTIES,
-    META_ATTRIBUTES,
-    OPERATION_ATTRIBUTES,
-    cluster_property,
-    meta_attribute,
-    operation_attribute,
-)
 
 
 _HARMLESS: Final = frozenset({"empty-section", "missing-value", "missing-role"})
 """What saved configurations may have."""
-
-KNOWN: Final = MappingProxyType[str, tuple[Callable[[str], Option | None], tuple[Option, ...]]](
-    {
-        PROPERTY: (cluster_property, CLUSTER_PROPERTIES),
-        RSC_DEFAULTS: (meta_attribute, META_ATTRIBUTES),
-        OP_DEFAULTS: (operation_attribute, OPERATION_ATTRIBUTES),
-    }
-)
-"""How to look up a name in each kind of property set, and all known options."""
 
 
 def slips_in(statement: Statement, *, is_typed: bool, is_forced: bool) -> Iterator[Diagnostic]:
@@ -59,10 +41,3 @@ def _unknown_names(statement: Statement, properties: Properties) -> Iterator[Dia
             word = statement.word(pair.name)
             objection = word.diagnostic("unknown-option", f"unknown option '{pair.name}'", hint)
             yield msgspec.structs.replace(objection, severity=Severity.OBJECTION)
-
-
-def is_closed(properties: Properties) -> bool:
-    """Does the set have only known names? Agents keep properties of their own in additional sets."""
-    return properties.kind in (RSC_DEFAULTS, OP_DEFAULTS) or (
-        properties.kind == PROPERTY and properties.id == DEFAULT_SETS[PROPERTY]
-    )

@@ -7,17 +7,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import DEFAULT_SETS, Properties
-from hashelld.cib.lang.attributes import (
-    ATTRIBUTES,
-    CONTAINER_SECTIONS,
-    META,
-    NODE_SECTIONS,
-    PARAMS,
-    PRIMITIVE_SECTIONS,
-    UTILIZATION,
-    Body,
-    read_set,
-)
+from hashelld.cib.lang.attributes import CONTAINER_SECTIONS, NODE_SECTIONS, PRIMITIVE_SECTIONS, Body, read_set
 from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
 from hashelld.cib.lang.rules import RULE
 from hashelld.cib.lang.tokens import Word
@@ -26,7 +16,19 @@ from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NodeId, ResourceId, is_id
 from hashelld.model.node import Node
 from hashelld.model.options import STANDARDS
-from hashelld.model.resource import Agent, Clone, Group, Primitive, Tag, Template, with_value
+from hashelld.model.resource import (
+    ATTRIBUTES,
+    META,
+    PARAMS,
+    UTILIZATION,
+    Agent,
+    Clone,
+    Group,
+    Primitive,
+    Tag,
+    Template,
+    with_value,
+)
 from hashelld.model.score import parse_score
 
 

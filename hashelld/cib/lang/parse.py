@@ -11,12 +11,12 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, suggest
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
 from hashelld.cib.lang.administration import read_acl_target, read_alert, read_topology
 from hashelld.cib.lang.bundle import read_bundle
 from hashelld.cib.lang.constraints import read_colocation, read_location, read_order, read_ticket
 from hashelld.cib.lang.cursor import Cursor, SyntaxRefused
-from hashelld.cib.lang.diagnostic import Diagnostic, suggest
 from hashelld.cib.lang.fragment import read_fragment, read_lifetime, read_unknown, tail_of
 from hashelld.cib.lang.objects import (
     read_clone,

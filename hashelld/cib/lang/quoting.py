@@ -1,11 +1,10 @@
-"""Writes single words: values that the scanner reads back unchanged, and the names of agents."""
+"""Writes single words: values that the scanner reads back unchanged."""
 
 from __future__ import annotations
 
 from typing import Final
 
 from hashelld.model.pattern import pattern
-from hashelld.model.resource import Agent
 
 
 KEYWORDS: Final = frozenset(
@@ -44,9 +43,3 @@ def quoted(text: str) -> str:
 def _code(char: str) -> str:
     number = ord(char)
     return f"\\x{number:02x}" if number < 0x100 else f"\\u{number:04x}" if number < 0x10000 else f"\\U{number:08x}"
-
-
-def format_agent(agent: Agent) -> str:
-    """The agent as the configure language writes it, without `ocf:heartbeat:` if the type alone means the same."""
-    is_default = (agent.standard, agent.provider) in (("ocf", "heartbeat"), ("", ""))
-    return agent.type if is_default and not agent.type.startswith("fence_") else str(agent)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.diagnostic import Severity
 from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.diagnostic import Severity
 from hashelld.cib.lang.tokens import Word
 from hashelld.cib.rights.shortcuts import SHORTCUTS, xpath_of
 from hashelld.model.administration import AclRole, Permission

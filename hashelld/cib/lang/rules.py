@@ -9,12 +9,15 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from hashelld.cib.diagnostic import resembling
 from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.diagnostic import resembling
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.pattern import pattern
 from hashelld.model.rule import (
+    COMPARISONS,
+    EXISTENCE,
     NESTING_MAX,
+    TYPES,
     AttributeTest,
     Condition,
     DateSpan,
@@ -28,9 +31,6 @@ from hashelld.model.score import INFINITY, parse_score
 
 RULE: Final = "rule"
 OPERATORS: Final = ("and", "or")
-EXISTENCE: Final = ("defined", "not_defined")
-COMPARISONS: Final = ("lt", "gt", "lte", "gte", "eq", "ne")
-TYPES: Final = ("string", "integer", "number", "version")
 TEST_ID: Final = "$test"
 """Option before a condition that sets its id."""
 VALUE_SOURCE: Final = pattern(r"(literal|param|meta)\{(.*)\}\Z", re.DOTALL)

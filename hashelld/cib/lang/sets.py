@@ -13,12 +13,11 @@ import msgspec
 
 from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
 from hashelld.cib.lang.tokens import Word
-from hashelld.model.constraint import ResourceSet
+from hashelld.model.constraint import ACTIONS, ResourceSet
 from hashelld.model.ids import ResourceId, is_id
 from hashelld.model.option import parse_boolean
 
 
-ACTIONS: Final = ("start", "stop", "promote", "demote")
 FORCE_SETS: Final = "_rsc_set_"
 """Marks members as a set that would otherwise be read as a constraint between two resources."""
 SEQUENTIAL, REQUIRE_ALL = "sequential", "require-all"

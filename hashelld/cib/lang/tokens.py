@@ -12,8 +12,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
-from hashelld.cib.lang.source import Source
+from hashelld.cib.diagnostic import Diagnostic, Severity, Source
 from hashelld.model.pattern import pattern
 
 

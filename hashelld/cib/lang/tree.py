@@ -7,8 +7,8 @@ from functools import cached_property
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Object
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.ids import ResourceId
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, unquoted_words
 from hashelld.cib.verify.patterns import check_pattern

@@ -10,8 +10,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.controls import control_characters
 from hashelld.cib.verify.environments import too_long_for_agents
 from hashelld.cib.verify.names import bad_names

@@ -9,10 +9,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashelld.cib.diagnostic import Diagnostic, Severity, resembling, suggest
 from hashelld.cib.document import OP_DEFAULTS, Cib
-from hashelld.cib.lang.attributes import OPERATION_OPTIONS
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, resembling, suggest
-from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
 from hashelld.cib.verify.devices import check_devices
@@ -23,6 +21,7 @@ from hashelld.model.metadata import ADVISED, Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import meta_attribute
 from hashelld.model.resource import (
+    OPERATION_OPTIONS,
     Agent,
     AttributeSet,
     Clone,
@@ -31,6 +30,7 @@ from hashelld.model.resource import (
     Primitive,
     Resource,
     Template,
+    format_agent,
     pairs_of,
 )
 from hashelld.model.secret import referred

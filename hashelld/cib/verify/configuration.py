@@ -6,11 +6,9 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from hashelld.cib.diagnostic import Diagnostic, suggest
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
-from hashelld.cib.lang.attributes import OPERATION_OPTIONS
-from hashelld.cib.lang.diagnostic import Diagnostic, suggest
-from hashelld.cib.lang.mistakes import KNOWN, is_closed
-from hashelld.cib.properties import properties
+from hashelld.cib.properties import KNOWN, is_closed, properties
 from hashelld.cib.references import children_of, references_in, sections_of
 from hashelld.cib.verify.addresses import check_address
 from hashelld.cib.verify.administration import (
@@ -43,6 +41,7 @@ from hashelld.model.options import (
     operation_attribute,
 )
 from hashelld.model.resource import (
+    OPERATION_OPTIONS,
     Bundle,
     Clone,
     Group,

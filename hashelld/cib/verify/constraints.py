@@ -4,12 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.lang.constraints import KINDS, LOSS_POLICIES
-from hashelld.cib.lang.sets import ACTIONS
 from hashelld.cib.verify.patterns import check_pattern
 from hashelld.cib.verify.rules import check_rules
 from hashelld.cib.verify.verifier import REMOTE, Verifier
-from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
+from hashelld.model.constraint import (
+    ACTIONS,
+    KINDS,
+    LOSS_POLICIES,
+    Colocation,
+    Constraint,
+    Location,
+    Order,
+    TicketConstraint,
+)
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Tag, Template, value_of
 

@@ -7,8 +7,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Object, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import NvPair
 

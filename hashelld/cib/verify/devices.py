@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.resources import effective_agent, parameter_sets
 from hashelld.model.abilities import abilities_of, tells_nodes_apart
 from hashelld.model.administration import Topology

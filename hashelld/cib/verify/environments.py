@@ -11,8 +11,8 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.attribute_sets import AttributeSets
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import effective_agent, parents_of, template_of
 from hashelld.model.administration import Alert

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.attribute_sets import ranked
+from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import PROPERTY, Cib, Properties
-from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.properties import (
     FENCING,
     NO_QUORUM_POLICY,

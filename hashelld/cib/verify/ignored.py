@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.properties import READ_WITHOUT_RULES
 from hashelld.cib.resources import is_device
 from hashelld.cib.unsupported import unsupported_diagnostics

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.administration import Alert, FencingLevel, Unmodelled
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.names import ATTRIBUTE, DEVICE_PARAMETER, FILE, NODE, OPERATION, PATH, XML, NameRule

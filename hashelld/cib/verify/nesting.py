@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TypeVar
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import sections_of
 from hashelld.cib.xml.tree import DEPTH_MAX, XmlRefused, read_tree
 from hashelld.model.administration import Unmodelled

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location

@@ -7,10 +7,9 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashelld.cib.document import Object
-from hashelld.cib.lang.rules import COMPARISONS, EXISTENCE, TYPES
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.moment import read_moment
-from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, Rule
+from hashelld.model.rule import COMPARISONS, EXISTENCE, TYPES, AttributeTest, Condition, DateSpan, DateTest, Rule
 
 
 _NUMERIC: Final = ("number", "integer")

@@ -11,8 +11,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import copies_of, effective_agent, template_of
 from hashelld.model.resource import Bundle, Primitive
 

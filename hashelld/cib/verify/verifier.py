@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib, Object, candidate_keys, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.references import Part, children_of, known_parts
 from hashelld.cib.resources import is_device, is_promotable
 from hashelld.model.number import is_number

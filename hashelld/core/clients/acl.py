@@ -12,8 +12,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.properties import enforces_acls
 from hashelld.cib.rights.reading import visible
 from hashelld.cib.rights.rules import UNLIMITED, Access, Account, Rights, rights_of

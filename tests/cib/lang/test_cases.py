@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.cib.lang.diagnostic import render
+from hashelld.cib.diagnostic import render
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import locate, read_cib
 from hashelld.cib.lang.parse import parse_text

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.diagnostic import render, suggest
+from hashelld.cib.diagnostic import render, suggest
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.lang.tokens import is_unfinished, scan
 from hashelld.cib.lang.tree import Monitor

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import hashelld
-from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 

@@ -14,8 +14,8 @@ import msgspec
 from msgspec import inspect
 from msgspec.structs import replace
 
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify

@@ -17,8 +17,8 @@ from hashell.errors import Refused, Usage
 from hashell.migration.live.run import acts
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.steps import steps_of
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify

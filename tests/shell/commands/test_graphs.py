@@ -13,9 +13,9 @@ from hashell.outcomes import Listing, Message
 from hashell.views.graphs.configuration import configuration_graph
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
 from hashell.views.graphs.transition import transition_graph
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.constraint import Colocation

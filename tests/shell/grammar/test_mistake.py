@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.grammar.mistake import Mistake, render
-from hashelld.cib.lang.diagnostic import nearest, suggest
+from hashelld.cib.diagnostic import nearest, suggest
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ import pytest
 from hashell.errors import Refused
 from hashell.outcomes import Listing, Message
 from hashell.session.options import Options
-from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from tests.shell.memory import Shell

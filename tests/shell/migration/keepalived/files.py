@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hashell.migration.imported import Imported
 from hashell.migration.sources import Order
-from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.resource import Primitive
