@@ -63,7 +63,7 @@ class _Owners:
     """Which object each line of a text is about. A statement with a syntax error has no object, so its words count."""
 
     def __init__(self, text: str) -> None:
-        from hashelld.cib.lang.tokens import scan
+        from hashell.language.tokens import scan
 
         self._statements = [line.words for line in scan(text)[0] if line.words]
         self._starts = [words[0].line for words in self._statements]
@@ -71,7 +71,7 @@ class _Owners:
     def at(self, line: int) -> str:
         from bisect import bisect_right
 
-        from hashelld.cib.lang.parse import KEYWORDS
+        from hashell.language.parse import KEYWORDS
 
         before = bisect_right(self._starts, line)
         words = self._statements[before - 1] if before else ()

@@ -19,9 +19,9 @@ from datetime import UTC, datetime
 import msgspec
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState, Unmanaged
 from hashelld.core.fencing.failed_stops import FENCINGS_TOLERATED
 from hashelld.model.duration import parse_duration

@@ -209,7 +209,7 @@ class OfflineClient:
         Only the modules that read the file's language are imported.
         """
         if self._is_language:
-            from hashelld.cib.lang.lower import read_cib
+            from hashell.language.lower import read_cib
             from hashelld.cib.new_names import as_pacemaker_reads
 
             cib, found = read_cib(text)
@@ -235,7 +235,7 @@ class OfflineClient:
 
     def _formatted(self, cib: Cib) -> str:
         if self._is_language:
-            from hashelld.cib.lang.format import format_cib
+            from hashell.language.format import format_cib
 
             return format_cib(cib)
         from hashelld.cib.schema import fitted

@@ -18,6 +18,8 @@ from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.grammar.kinds import Kind, OutputPath, Path, ShowSecrets, flag, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.language.format import format_cib, unified
+from hashell.language.lower import read_cib
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.problems import problems_of
 from hashell.session.session import Session
@@ -26,8 +28,6 @@ from hashelld.cib.diagnostic import errors, render, suggest
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.format import format_cib, unified
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.procedures import with_records_of, without_records
 from hashelld.model.ids import is_id

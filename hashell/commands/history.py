@@ -16,6 +16,7 @@ from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, flag, node_c
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.language.format import format_cib, unified
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.planning.failure_output import FailureOutput
 from hashell.session.options import Window
@@ -28,7 +29,6 @@ from hashell.views.events import Event
 from hashell.views.times import local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
-from hashelld.cib.lang.format import format_cib, unified
 from hashelld.cib.resources import members_of
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 

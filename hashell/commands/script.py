@@ -27,6 +27,8 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.values import by_name
 from hashell.grammar.words import join
+from hashell.language.lower import Mode, lower
+from hashell.language.parse import parse_text
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.session.intent import Foreseen
 from hashell.session.session import Session
@@ -34,8 +36,6 @@ from hashell.settings import PACEMAKER
 from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import RSC_DEFAULTS
 from hashelld.cib.edit import Edit, apply
-from hashelld.cib.lang.lower import Mode, lower
-from hashelld.cib.lang.parse import parse_text
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.model.secrecy.values import secrets_in

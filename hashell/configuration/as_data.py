@@ -7,11 +7,11 @@ from typing import Any, Final
 
 from msgspec.structs import asdict
 
+from hashell.language.format import statements
+from hashell.language.format_sets import Ids, format_rule
 from hashell.outcomes import objects as data
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
-from hashelld.cib.lang.format import statements
-from hashelld.cib.lang.format_sets import Ids, format_rule
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX, UTILIZATION_SUFFIX
 from hashelld.cib.resources import effective_agent, is_promotable
 from hashelld.model.administration import AclRole, AclTarget, Alert, Recipient, Topology, Unmodelled

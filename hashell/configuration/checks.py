@@ -14,14 +14,14 @@ from hashell.client.demo_folder import demo_of
 from hashell.configuration import fence_action, own_options
 from hashell.configuration.secret_references import diagnostics
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
+from hashell.language.lower import Resolver, default_agent, locate
+from hashell.language.tree import Statement
 from hashell.problems import problems_of
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
-from hashelld.cib.lang.lower import Resolver, default_agent, locate
-from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import effective_agent, is_device
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible

@@ -9,9 +9,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.configuration.concerning import constraint_rows, timeliness
+from hashell.language.format_sets import Ids, format_rule
 from hashell.outcomes import Table
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format_sets import Ids, format_rule
 from hashelld.cib.relations import UP, After, OrderKind, With, relations_in, resources_in, sets_in
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.rule import Rule

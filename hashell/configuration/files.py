@@ -13,15 +13,15 @@ from hashell.configuration.connections import as_nodes, connections_in
 from hashell.errors import Refused
 from hashell.files import name_of, read_file
 from hashell.grammar.kinds import choice
+from hashell.language.lower import Mode, lower
+from hashell.language.merging import merge_properties
+from hashell.language.parse import parse_text
 from hashell.session.draft import refuse_stars
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import Mode, lower
-from hashelld.cib.lang.merging import merge_properties
-from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.new_names import agreeing
 from hashelld.cib.opening import opened
 from hashelld.cib.spelling import respelled

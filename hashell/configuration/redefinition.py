@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from hashell.language.tree import Statement
 from hashelld.cib.document import Cib, Properties, key_of
-from hashelld.cib.lang.tree import Statement
 from hashelld.model.administration import Topology
 from hashelld.model.node import Node
 

@@ -8,12 +8,12 @@ from typing import Final
 from hashell.client.zmq import ZmqClient
 from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
+from hashell.language.lower import read_cib
 from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import StatusIs
 
 

@@ -17,12 +17,12 @@ from hashell.demo.nodes import ADDRESS, DemoCluster, program
 from hashell.demo.polling import Poller
 from hashell.errors import Refused, TimedOut
 from hashell.files import Writing, write_file
+from hashell.language.lower import read_cib
 from hashell.migration.sources import Order, convert
 from hashell.migration.timers import timers_line
 from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive

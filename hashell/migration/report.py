@@ -9,14 +9,14 @@ import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME
 from hashell.errors import NEXT_ERROR, Refused
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.account import without_effect
 from hashell.migration.imported import Imported
 from hashell.migration.timers import timers_line
 from hashell.outcomes import Listing
 from hashell.session.session import Session
 from hashell.views.layout import one_line, pad, width_of
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.secrecy.values import masked
 
 

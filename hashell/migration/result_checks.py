@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from hashell.language.lower import read_cib
 from hashell.migration.account import Account
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import outermost_of
 from hashelld.cib.unsupported import obstacles

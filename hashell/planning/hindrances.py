@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from hashell.language.format_sets import Ids, format_rule
 from hashell.outcomes import RuleTested, Why
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import obstacles_of
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
-from hashelld.cib.lang.format_sets import Ids, format_rule
 from hashelld.cib.resources import is_promotable
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location

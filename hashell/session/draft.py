@@ -207,7 +207,7 @@ def edited(cib: Cib, edits: tuple[Edit, ...]) -> Cib:
 def _conflict(conflict: wire.Conflict, edits: tuple[Edit, ...]) -> str:
     """Who changed which objects, with both versions of each; secrets are masked."""
     from hashell.grammar.secrecy import masked_beside
-    from hashelld.cib.lang.format import format_object
+    from hashell.language.format import format_object
 
     def indented(item: Object | None, other: Object | None = None) -> list[str]:
         if item is None:

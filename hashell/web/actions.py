@@ -22,6 +22,7 @@ from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.registry import LEVELS
 from hashell.grammar.scope import AgentSource
+from hashell.language.parse import KEYWORDS
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
 from hashell.planning.obstacles.find import missed_goals
@@ -39,7 +40,6 @@ from hashell.web.user_session import session_for
 from hashell.web.values import Question, Result
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.parse import KEYWORDS
 from hashelld.model.ids import Version
 from hashelld.policy import whatif
 from hashelld.wire import client as wire

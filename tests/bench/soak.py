@@ -19,8 +19,8 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Delete, Edit, Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import AgentAsk, CibIs, Committed, GetCib, GetHistory, GetStatus, MakeCommit, SetAttribute
 from tests.bench.usage import cpu_seconds, memory_mib
 from tests.labs.loopback import LoopbackCluster, environment

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.format import format_cib, format_object
+from hashell.language.lower import locate, read_cib
+from hashell.language.parse import parse_text
 from hashelld.cib import change
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Delete, EditRefused, Put, apply, names_for_edits, touched
-from hashelld.cib.lang.format import format_cib, format_object
-from hashelld.cib.lang.lower import locate, read_cib
-from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.references import referrers
 from hashelld.cib.verify.configuration import verify
 

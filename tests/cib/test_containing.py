@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import Mode, lower, read_cib
+from hashell.language.parse import parse_text
 from hashelld.cib import change
 from hashelld.cib.containing import following
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import Mode, lower, read_cib
-from hashelld.cib.lang.parse import parse_text
 
 
 BASE = """\

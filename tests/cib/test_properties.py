@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import ClusterProperties, Values, enforces_acls, properties, unconditional_properties
 from hashelld.cib.setting import set_property, unset_property
 from hashelld.cib.verify.configuration import verify

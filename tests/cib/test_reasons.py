@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.answers.snapshot import Snapshot
 from hashelld.answers.times import LastChange
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.history import ActionResult, NodeStatus
 

@@ -7,9 +7,9 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.relations import After, OrderKind, With, relations_of, with_dependents, with_needed
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.action import ActionKind

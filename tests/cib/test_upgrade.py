@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.schema import fitted
 from hashelld.cib.spelling import respelled
 from hashelld.cib.upgrade import accepted, upgraded

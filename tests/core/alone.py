@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 from random import Random
 from types import MappingProxyType
 
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.effects import (
     CheckMachine,
     CutOff,

@@ -7,10 +7,10 @@ from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.effects import Effect, Note, Persist, Send, Stored
 from hashelld.core.events import HeardBeat, MessageHeard
 from hashelld.core.log import Log

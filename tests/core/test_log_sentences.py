@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import hashelld
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.effects import Note
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.log_sentences import SENTENCES, sentence_of

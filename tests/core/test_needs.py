@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.agents.needs import Need, Starter
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.events import MachineChecked
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of

@@ -13,9 +13,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node

@@ -24,9 +24,9 @@ from hashell.compat.pcs.table import rows
 from hashell.compat.programs import PROGRAMS
 from hashell.errors import HashellError
 from hashell.grammar.registry import Command, Parameter, all_commands
+from hashell.language.lower import read_cib
 from hashelld import cli as daemon
 from hashelld.agents.shims import SHOWN
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.xml.write import write_xml
 from tests.limits.capped import MEMORY_BYTES, capped
 from tests.shell.compat.walk.walk import declaration_of

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.nesting import too_deep
 from hashelld.cib.xml.read import read_xml

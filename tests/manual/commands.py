@@ -23,8 +23,8 @@ from hashell.grammar.lines import first_step
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
+from hashell.language.parse import KEYWORDS
 from hashelld import cli
-from hashelld.cib.lang.parse import KEYWORDS
 from tests.manual.configuration import NODES, Configuration
 from tests.manual.pages import Wrong
 from tests.manual.unix import calls_in

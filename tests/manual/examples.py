@@ -16,7 +16,7 @@ from hashell.cluster.recipes.recipe import MARK, read_recipe
 from hashell.errors import HashellError
 from hashell.grammar.bind import names_at
 from hashell.grammar.registry import LEVELS
-from hashelld.cib.lang.parse import KEYWORDS, parse_text
+from hashell.language.parse import KEYWORDS, parse_text
 from hashelld.config.problems import ConfigError
 from hashelld.config.reader import Reader
 from hashelld.config.toml import read_toml

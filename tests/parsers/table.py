@@ -34,6 +34,8 @@ from hashell.grammar.complete import complete
 from hashell.grammar.lines import first_step
 from hashell.grammar.pasted import as_typed, is_unfinished, script, unfolded
 from hashell.grammar.words import join, split
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.sources import Order, convert
 from hashell.run import run_line
 from hashell.session.options import Options
@@ -43,8 +45,6 @@ from hashell.views.render import show
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import FixedAnswer
 from hashelld.cib.diagnostic import errors
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.read import read_xml

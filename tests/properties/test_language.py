@@ -6,14 +6,14 @@ import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
+from hashell.language.format import format_cib, format_object, keyword_of
+from hashell.language.lower import Mode, lower, read_cib
+from hashell.language.parse import parse_text
+from hashell.language.tokens import scan
 from hashelld.cib.diagnostic import render
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.format import format_cib, format_object, keyword_of
-from hashelld.cib.lang.lower import Mode, lower, read_cib
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.tokens import scan
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.read import XmlRefused, read_xml
 from hashelld.cib.xml.write import XmlImpossible, write_xml

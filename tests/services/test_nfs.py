@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hashell.client.programs import LocalPrograms
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.model.resource import pairs_of
 from tests.labs.loopback import run_program
 

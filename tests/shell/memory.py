@@ -10,6 +10,7 @@ from hashlib import sha256
 from msgspec.structs import replace
 
 from hashell.client.port import AgentCall, Ended, Endpoint, Shadows
+from hashell.language.lower import read_cib
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session.options import Options
@@ -20,7 +21,6 @@ from hashelld.cib.diagnostic import errors
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply, touched
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.history import FailureCount, NodeStatus

@@ -14,10 +14,10 @@ import pytest
 from hashell.client.draft_files import FileDraftStore
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
+from hashell.language.format import format_cib
 from hashell.outcomes import Listing, Message, Planned, StatusReport, Table
 from hashell.session.draft import Stayed
 from hashell.session.options import Options
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.resource import Primitive, Tag, value_of
 from tests.shell.conftest import Run
 from tests.shell.memory import Shell

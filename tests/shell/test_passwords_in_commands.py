@@ -9,9 +9,9 @@ import msgspec
 import pytest
 
 from hashell.errors import Refused
+from hashell.language.format import format_cib
 from hashell.outcomes import Message
 from hashell.session.options import Options
-from hashelld.cib.lang.format import format_cib
 from tests.shell.memory import WEB, Shell
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from hashell.cluster.backup.contents import Backup, backup_text, read_backup
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.wire.log import DISK
 from tests.labs.loopback import Ran
 from tests.labs.stacks.servers import HashelldLab

@@ -10,8 +10,8 @@ import tempfile
 from pathlib import Path
 from typing import Final
 
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import CibIs, Committed, GetCib, MakeCommit
 from tests.e2e.load.commit_log import Reader
 from tests.e2e.released.releases import LIMIT_S, VERSIONS, unpack

@@ -10,7 +10,7 @@ import pytest
 
 from hashell.cluster.backup.contents import read_backup
 from hashell.cluster.backup.layout import layout_of
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.properties import properties
 from tests.e2e.released.releases import RELEASES
 from tests.shell.memory import Shell

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.model.abilities import ASSUMED, Abilities
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import levels_for, path_devices

@@ -6,7 +6,7 @@ import re
 import shlex
 from collections import Counter
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.resources import is_promotable
 from hashelld.model.resource import Clone
 from tests.labs.stacks.hashelld import Hashelld

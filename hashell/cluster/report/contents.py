@@ -14,10 +14,10 @@ from hashell.cluster.report.journal import Journal, text_of, utc
 from hashell.cluster.report.moments import Moment
 from hashell.cluster.report.timeline import lines_of, newest, recorded, timeline
 from hashell.cluster.report.unmasked import Unmasked, unmasked_in
+from hashell.language.format import format_cib
 from hashell.views.redaction.typed import without_secrets
 from hashelld import __version__
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.reasons import known_in
 from hashelld.cib.xml.write import XmlImpossible, write_xml
 from hashelld.model.controls import clean, clean_json

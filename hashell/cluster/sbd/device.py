@@ -7,11 +7,11 @@ from itertools import count
 from typing import Final
 
 from hashell.cluster.sbd.disks import Timeouts
+from hashell.language.lower import read_cib
 from hashelld.agents.outlet import host_map
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, WATCHDOG_TIMEOUT, properties
 from hashelld.cib.renaming import with_names
 from hashelld.cib.setting import set_param, set_property, unset_property

@@ -5,12 +5,12 @@ from __future__ import annotations
 from hashell.commands.apply.wanted import Wanted
 from hashell.configuration.gate.sentences import NAMED_MAX, facts
 from hashell.configuration.masking import shown_pair
+from hashell.language.format import unified
 from hashell.outcomes import Message, Planned
 from hashell.planning.interruptions import interrupted
 from hashell.session.session import Session
 from hashell.views.redaction.typed import without_secrets
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.format import unified
 from hashelld.cib.reasons import known_in
 from hashelld.cib.resources import is_device
 from hashelld.model.ids import Version, without_number

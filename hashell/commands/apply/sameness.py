@@ -11,9 +11,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib, Object, Properties, key_of
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.references import referred_ids, sections_of
 from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.tree import XmlImpossible, XmlRefused, read_tree

@@ -12,10 +12,10 @@ from hashell.configuration.checks import Origin
 from hashell.configuration.files import is_xml
 from hashell.errors import Refused, Usage
 from hashell.files import name_of, names_in_folder, read_file
+from hashell.language.parse import parse_text
+from hashell.language.tree import Statement
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Object, Properties, key_of
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.tree import Statement
 from hashelld.config.reading import BYTES_MAX
 
 

@@ -9,9 +9,9 @@ from hashell.errors import Refused, Usage
 from hashell.files import Writing, is_pipe_or_terminal, make_folder, name_of, read_bytes, write_file
 from hashell.grammar.kinds import Use, flag, path
 from hashell.grammar.registry import command
+from hashell.language.format import format_cib
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
-from hashelld.cib.lang.format import format_cib
 from hashelld.config.reading import BYTES_MAX
 
 

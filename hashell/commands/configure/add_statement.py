@@ -11,6 +11,9 @@ from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.redefinition import redefined
 from hashell.grammar.secrecy import unmasked
+from hashell.language.lower import Mode, lower
+from hashell.language.parse import parse_text
+from hashell.language.tree import Statement
 from hashell.outcomes import Outcome
 from hashell.session.draft import refuse_stars
 from hashell.session.session import Session
@@ -18,9 +21,6 @@ from hashelld.cib.containing import following
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Properties, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.lang.lower import Mode, lower
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.tree import Statement
 from hashelld.cib.new_names import agreeing
 from hashelld.cib.properties import properties
 from hashelld.cib.setting import unset_property

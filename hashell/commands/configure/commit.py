@@ -10,9 +10,9 @@ from hashell.configuration.checks import Origin, check_all, check_change
 from hashell.configuration.masking import shown_pair
 from hashell.grammar.kinds import ShowSecrets, choice
 from hashell.grammar.registry import command
+from hashell.language.format import format_cib, unified
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
-from hashelld.cib.lang.format import format_cib, unified
 from hashelld.model.wording import counted
 
 

@@ -15,15 +15,15 @@ from hashell.configuration.selection import Selector, part, selected
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import program
 from hashell.grammar.registry import command
+from hashell.language.format import format_cib
+from hashell.language.lower import Mode, lower
+from hashell.language.parse import parse_text
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import read
 from hashell.terminal.editor import edit_text
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import Mode, lower
-from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.new_names import agreeing
 
 

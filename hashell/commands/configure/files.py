@@ -25,12 +25,12 @@ from hashell.files import PRIVATE, Writing, write_file
 from hashell.grammar.kinds import DryRun, OutputPath, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
+from hashell.language.format import format_cib, unified
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib, unified
 from hashelld.cib.procedures import without_records
 from hashelld.cib.xml.tree import writable
 from hashelld.model.controls import SIGNS

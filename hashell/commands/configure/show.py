@@ -15,10 +15,10 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
 from hashell.grammar.syntax import type_of
+from hashell.language.format import format_cib
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.properties import properties
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import CLUSTER_PROPERTIES, cluster_property

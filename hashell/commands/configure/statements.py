@@ -317,7 +317,7 @@ def configure_update(session: Session, statement: Rest) -> Outcome:
     If there is no object with its id, it is added.
     """
     from hashell.commands.configure.add_statement import add
-    from hashelld.cib.lang.lower import Mode
+    from hashell.language.lower import Mode
 
     keyword, _, rest = statement.partition(" ")
     return add(session, keyword, rest, Mode.UPDATE)

@@ -11,12 +11,12 @@ from hashell.commands.history import ENTRIES_ASKED
 from hashell.commands.undo.steps import Step, standing, step_with, steps_of
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
+from hashell.language.format import unified
 from hashell.session.session import Session
 from hashell.status.entries import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import apply, touched
-from hashelld.cib.lang.format import unified
 from hashelld.cib.procedures import SET_IDS
 from hashelld.cib.references import names_in
 from hashelld.model.wording import listed, stated

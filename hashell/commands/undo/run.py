@@ -23,6 +23,7 @@ from hashell.configuration.masking import shown_pair
 from hashell.configuration.objects import delete_temporary
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.interrupts import uninterrupted
+from hashell.language.format import unified
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning.engine import briefly
 from hashell.planning.failback.away import temporary_constraints
@@ -34,7 +35,6 @@ from hashell.views.redaction.typed import without_secrets
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
-from hashelld.cib.lang.format import unified
 from hashelld.cib.moves import is_move
 from hashelld.cib.resources import members_of
 from hashelld.cib.rights.rules import Account, rights_of

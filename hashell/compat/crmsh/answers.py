@@ -19,10 +19,10 @@ from hashell.configuration.masking import shown
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.grammar.syntax import type_of
+from hashell.language.format import format_cib
 from hashell.session.session import Session
 from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.resources import members_of
 from hashelld.model.ids import NodeId, ResourceId, without_number

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from hashell.grammar.scope import AgentSource
 from hashell.grammar.words import join
+from hashell.language.format import format_object
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties, key_of
-from hashelld.cib.lang.format import format_object
 from hashelld.cib.moves import PREFER, is_ban, is_move
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node

@@ -16,6 +16,7 @@ from hashell.configuration.gate.refusals import refuse_impossible
 from hashell.configuration.gate.sentences import deed_of
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Unreachable
+from hashell.language.format import unified
 from hashell.outcomes import Outcome, Planned
 from hashell.planning.consequences import forecast, unforeseen
 from hashell.planning.forecasts import forecast_of_dc
@@ -27,7 +28,6 @@ from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import unified
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.graph import Transition
 from hashelld.wire.client import HIDDEN_QUORUM

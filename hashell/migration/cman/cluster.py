@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from hashell.language.format import format_cib
 from hashell.migration.account import Account
 from hashell.migration.cman.fencing import fencing_of
 from hashell.migration.cman.quorum_disk import read_disk
@@ -15,7 +16,6 @@ from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashell.migration.tags import Tag, read_tags
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.tree import XmlRefused
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.language.format import format_cib
 from hashell.migration.account import Account, Fate
 from hashell.migration.tags import Tag, read_tags
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.opening import opened
 from hashelld.cib.xml.document import read_any
 from hashelld.cib.xml.oldest.resources import RESOURCES

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
+from hashell.language.format import format_cib
 from hashell.migration import objects as shared
 from hashell.migration.account import Account, Fate
 from hashell.migration.heartbeat.hacf import FenceLine, HaCf
@@ -15,7 +16,6 @@ from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS, TESTING_D
 from hashell.migration.heartbeat.primitives import operation, primitive_of
 from hashell.migration.names import Names, Pairs, attributes
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.constraint import Location, Order
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from hashell.language.format import format_cib
 from hashell.migration import objects
 from hashell.migration.account import Account
 from hashell.migration.keepalived.configuration import objects_of
@@ -18,7 +19,6 @@ from hashell.migration.links.paths import Known
 from hashell.migration.membership import Membership, Peer, complete, keep_pause
 from hashell.migration.node_files import NodeFiles
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 

@@ -9,8 +9,8 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.networks import Ip, Network, Networks
+from hashell.language.lower import read_cib
 from hashell.migration.account import Entry
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.floating import address_parameter
 from hashelld.model.resource import Primitive, value_of
 

@@ -17,11 +17,11 @@ from hashell.grammar.lines import CLEAR, first_sign
 from hashell.grammar.mistake import BadLine, Mistake
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import split
+from hashell.language.lower import Mode, default_agent, locate, lower
+from hashell.language.parse import KEYWORDS, parse_text
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused, Put, apply
-from hashelld.cib.lang.lower import Mode, default_agent, locate, lower
-from hashelld.cib.lang.parse import KEYWORDS, parse_text
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.metadata import Metadata

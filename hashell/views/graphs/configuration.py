@@ -9,9 +9,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.language.format import format_object
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_object
 from hashelld.cib.relations import relations_in
 from hashelld.cib.resources import is_device, members_of
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint

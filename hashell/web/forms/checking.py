@@ -7,6 +7,9 @@ from collections.abc import Sequence
 import msgspec
 
 from hashell.configuration.checks import check_change, resolver
+from hashell.language.lower import Mode, locate, lower
+from hashell.language.parse import parse_text
+from hashell.language.tokens import scan
 from hashell.session.session import Session
 from hashell.web.forms.fields import FORCE
 from hashell.web.forms.form import Change, Field, Form
@@ -14,9 +17,6 @@ from hashell.web.forms.operations import ROW
 from hashelld.cib.containing import following
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.lower import Mode, locate, lower
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.tokens import scan
 from hashelld.model.secrecy.known import Known
 from hashelld.model.unplannable import Unplannable
 

@@ -9,13 +9,13 @@ from msgspec.structs import replace
 from hashell.grammar import constraints, values
 from hashell.grammar.offers import Offers, OfResource, Stem
 from hashell.grammar.rules import ROLES, SCORES
+from hashell.language.format_sets import Ids, format_rule
+from hashell.language.parse import parse_text
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.web.forms.commands import change_of
 from hashell.web.forms.fields import ask_id, choice, choices_of, field_of
 from hashell.web.forms.form import Change, Field, Form, Section
-from hashelld.cib.lang.format_sets import Ids, format_rule
-from hashelld.cib.lang.parse import parse_text
 from hashelld.model.constraint import Colocation, Constraint, Location, Order
 from hashelld.model.ids import ConstraintId
 from hashelld.model.option import parse_boolean

@@ -7,12 +7,12 @@ from typing import Final
 
 from hashell.grammar import values
 from hashell.grammar.offers import Files, Hint, Offers, Stem
+from hashell.language.lower import kind_name
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.web.forms.form import Field, Form
 from hashelld.cib.document import key_of
-from hashelld.cib.lang.lower import kind_name
 from hashelld.model.ids import is_id
 from hashelld.model.option import Option, OptionKind
 

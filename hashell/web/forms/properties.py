@@ -7,13 +7,13 @@ from typing import Final
 
 from hashell.configuration.checks import attempt
 from hashell.errors import NoSuch
+from hashell.language.quoting import quote_value
 from hashell.session.session import Session
 from hashell.web.forms.fields import ask_options
 from hashell.web.forms.form import Change, Form
 from hashelld.cib.attribute_sets import ranked
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import touched
-from hashelld.cib.lang.quoting import quote_value
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, MAINTENANCE, NO_QUORUM_POLICY, WRITTEN_BY_CLUSTER
 from hashelld.cib.setting import is_conditional, set_property
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES

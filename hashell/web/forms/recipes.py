@@ -9,10 +9,10 @@ from hashell.cluster.recipes.recipe import Recipe, Wanted, filled
 from hashell.cluster.recipes.without_login import needs_shell
 from hashell.commands.script import offered_values, values_in
 from hashell.grammar.words import quote
+from hashell.language.parse import parse_text
 from hashell.session.session import Session
 from hashell.web.forms.fields import ask_force, choices_of, sentence
 from hashell.web.forms.form import Change, Field, Form
-from hashelld.cib.lang.parse import parse_text
 from hashelld.model.resource import Resource
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.secrecy.values import secrets_in

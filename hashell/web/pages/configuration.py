@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from hashell.configuration.changes import CONFIGURE
 from hashell.grammar.classify import classify
+from hashell.language.format import statements
 from hashell.session.session import Session
 from hashell.web.pages.editing import edit_link
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, anchor, search_form, view_of
 from hashell.web.values import Page, Viewer
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.format import statements
 from hashelld.model.secrecy.values import masked
 from hashelld.model.wording import counted
 

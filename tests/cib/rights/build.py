@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.rights.rules import Account, Rights, rights_of
 from hashelld.cib.xml.read import read_xml
 

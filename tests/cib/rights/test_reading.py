@@ -10,9 +10,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import enforces_acls
 from hashelld.cib.rights.marks import Marks, document_of
 from hashelld.cib.rights.reading import visible

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.tree import Element, read_tree

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import hashelld
+from hashell.language.lower import read_cib
 from hashelld.cib.diagnostic import errors
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 
 

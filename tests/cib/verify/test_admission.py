@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib, Object, Properties
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.model.administration import Alert, FencingLevel, Recipient, Topology
 from hashelld.model.constraint import Location, TicketConstraint

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter, parse_metadata

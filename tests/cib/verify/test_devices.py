@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 

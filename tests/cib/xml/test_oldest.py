@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from hashelld.cib.lang.format import format_cib
+from hashell.language.format import format_cib
 from hashelld.cib.opening import Opened, opened
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.document import read_any

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.write import write_xml
 

@@ -6,10 +6,10 @@ from typing import get_args
 
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.clients.acl import PERMISSIONS, Permission, rights_for
 from hashelld.core.events import DropsCounted
 from hashelld.model.history import fail_count_name

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.clients.connections import USER_REQUESTS_MAX, Origin
 from hashelld.core.events import Woken
 from hashelld.core.log import TAKEOVER_DELAY

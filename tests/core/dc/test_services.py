@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.core.dc.services import keeps_apart, nature_of
 
 

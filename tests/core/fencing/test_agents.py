@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.core.fencing.requests import BACK, LOST_QUORUM, REPLACED
 from hashelld.model.ids import NodeId
 from tests.core.fencing.fencing_rig import FABRIC, FENCE_X, FIRST, POWER, SCSI, SECOND, TARGET, Rig, cib, device

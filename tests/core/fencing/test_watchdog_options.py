@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.fencing.watchdog_options import remarks, watchdog_flaw
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.settings import Settings, Watchdog

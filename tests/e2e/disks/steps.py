@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import Answer, CibIs, GetCib, MakeCommit, Request
 from tests.e2e.disks.small_disk import SmallDisk
 from tests.labs.loopback import Daemon, LoopbackCluster

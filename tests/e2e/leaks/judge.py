@@ -9,9 +9,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from hashell.language.format import format_cib
 from hashell.views.redaction.clear_text import ALWAYS, is_clear
 from hashelld.agents import shims
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.secrecy.values import rewritten
 from tests.e2e.leaks.places import in_xml
 from tests.e2e.leaks.runner import Job, Printed, Runner

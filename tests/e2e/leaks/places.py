@@ -14,10 +14,10 @@ import msgspec
 from msgspec import inspect
 from msgspec.structs import replace
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import XmlRefused

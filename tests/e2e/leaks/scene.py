@@ -17,10 +17,10 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from hashell.client.port import Ended
+from hashell.language.lower import read_cib
+from hashell.language.quoting import quoted
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.lower import read_cib
-from hashelld.cib.lang.quoting import quoted
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.core.attributes.own import flaw_of
 from hashelld.model.ids import NodeId, Version

@@ -19,10 +19,10 @@ from hashell.compat.crmsh.table import ROWS
 from hashell.compat.pcs.table import rows
 from hashell.compat.programs import PROGRAMS
 from hashell.grammar.registry import Command, all_commands
+from hashell.language.format import format_cib
 from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from hashelld.agents.shims import ASKED
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import RevokeToken, UseToken

@@ -9,9 +9,9 @@ import msgspec
 
 from hashell.client.daemon import DaemonSocket
 from hashell.errors import HashellError
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.environments import VARIABLE_BYTES
 from hashelld.cib.verify.sizes import status_bytes

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.model.regex.matching import TooManySteps, search
 from tests.limits.trial import trial

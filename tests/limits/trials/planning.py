@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.state.expand import expand

@@ -10,8 +10,8 @@ from random import Random
 
 import msgspec
 
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 
 

@@ -12,8 +12,8 @@ from hashell.cluster.arbiters.request import can_bridge
 from hashell.cluster.config_files import Member, config_text
 from hashell.compat.members import removal_words
 from hashell.errors import Refused, Usage
+from hashell.language.lower import read_cib
 from hashell.outcomes import Message, Planned
-from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, LinkStatus

@@ -12,9 +12,9 @@ from hashell.cluster.backup.contents import backup_text, read_backup
 from hashell.cluster.backup.layout import layout_of
 from hashell.errors import Refused, Usage
 from hashell.files import Writing, write_file
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import properties
 from tests.shell.cluster.backups import (
     SAMPLE,

@@ -13,9 +13,9 @@ from hashell.cluster.backup.survey import Machine
 from hashell.cluster.backup.words import about_agents, about_hold
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import CURRENT, LOST, held_nodes, last_primaries, with_marks
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.effects import Persist
 from hashelld.io.store import FILE_NAME, Store
 from hashelld.model.resource import value_of

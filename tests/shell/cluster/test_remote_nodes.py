@@ -14,13 +14,13 @@ from hashell.cluster.reconfigure.checks import forbidden
 from hashell.configuration.connections import as_nodes, connections_in, only_connecting, with_connections
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.live.run import acts
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.steps import steps_of
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse
 from hashelld.model.ids import NodeId

@@ -11,7 +11,7 @@ from hashell.client.secret_files import keep_secret
 from hashell.cluster import config_files
 from hashell.cluster.init.run import carry_out
 from hashell.cluster.secrets import secrets_in, secrets_of_devices, send_secrets
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from tests.shell.cluster.new_machines import plan_in, shell_with
 from tests.shell.cluster.ssh.logins import Login
 from tests.shell.memory import Shell

@@ -8,8 +8,8 @@ import pytest
 
 from hashell.client.shadow import FileShadows
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_cib
 from hashell.outcomes import Listing, Message, Planned, Table
-from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.read import read_xml
 from hashelld.wire import client as wire
 from tests.shell.memory import Shell

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
+from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, Table
 from hashell.status.findings.risks import without_address
-from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.io import keys
 from hashelld.model.ids import NodeId

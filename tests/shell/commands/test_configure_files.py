@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_object
 from hashell.outcomes import Message, Planned
-from hashelld.cib.lang.format import format_object
 from tests.shell.memory import NODES, Shell
 
 

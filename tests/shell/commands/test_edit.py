@@ -6,9 +6,9 @@ import pytest
 
 from hashell.commands.configure.edit import take_text
 from hashell.errors import Refused
+from hashell.language.format import format_cib
 from hashell.outcomes import Message, Outcome
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
 from tests.shell.commands.steps import ids, text
 from tests.shell.memory import Shell
 

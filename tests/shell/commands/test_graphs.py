@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message
 from hashell.views.graphs.configuration import configuration_graph
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
@@ -16,7 +17,6 @@ from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.constraint import Colocation
 from hashelld.model.ids import ConstraintId, ResourceId

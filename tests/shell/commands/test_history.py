@@ -6,13 +6,13 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_cib
 from hashell.outcomes import Listing, Message, Planned, Table
 from hashell.session.options import Options
 from hashell.status.entries import at_version
 from hashell.status.window import moment_of
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Primitive

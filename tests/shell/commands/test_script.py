@@ -12,9 +12,9 @@ from hashell.cluster.recipes import catalog
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
+from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, Table
 from hashelld.cib.diagnostic import errors
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import Primitive, value_of
 from tests.shell.memory import Shell
 

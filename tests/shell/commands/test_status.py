@@ -11,9 +11,9 @@ from hashell.demo.cluster import configuration
 from hashell.demo.nodes import ADDRESS, free_ports
 from hashell.demo.polling import Move, Seen, node_of
 from hashell.errors import Refused, Usage
+from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, StatusReport, Table
 from hashelld import __version__
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import NodeView
 from hashelld.model.history import NodeStatus

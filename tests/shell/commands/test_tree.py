@@ -7,11 +7,11 @@ import json
 import pytest
 
 from hashell.errors import HashellError
+from hashell.language.lower import read_cib
 from hashell.views.as_json import to_json
 from hashell.views.graphs.dependencies import needs_of
 from hashell.views.render import render
 from hashell.views.theme import Theme
-from hashelld.cib.lang.lower import read_cib
 from tests.shell.memory import WEB, Shell
 
 

@@ -11,11 +11,11 @@ import pytest
 
 from hashell.compat.pacemaker import run as tools
 from hashell.compat.pacemaker.cluster import LiveCluster
+from hashell.language.lower import read_cib
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of

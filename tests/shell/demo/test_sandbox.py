@@ -17,8 +17,8 @@ from hashell.demo.nodes import DemoCluster
 from hashell.demo.stand_in import write_stand_in
 from hashell.demo.switch import asked
 from hashell.grammar.registry import all_commands
+from hashell.language.lower import read_cib
 from hashelld.agents import classes
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK
 from hashelld.model.ids import NodeId, ResourceId

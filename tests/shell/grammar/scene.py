@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from hashell.language.lower import read_cib
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import NodeView
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Epoch, NodeId, Version

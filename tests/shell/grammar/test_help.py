@@ -10,9 +10,9 @@ from hashell.errors import Usage
 from hashell.grammar.elsewhere import _OTHER_SHELLS
 from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
+from hashell.language.parse import KEYWORDS, parse_text
 from hashell.outcomes import Listing
 from hashell.run import run_line
-from hashelld.cib.lang.parse import KEYWORDS, parse_text
 from tests.shell.grammar.scene import session_of
 
 

@@ -15,8 +15,8 @@ from hashell.grammar.registry import Command, Parameter, all_commands, commands_
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.states import LIKELY_NODES, LIKELY_RESOURCES
 from hashell.grammar.words import split
-from hashelld.cib.lang import bundle
-from hashelld.cib.lang.parse import KEYWORDS, parse_text
+from hashell.language import bundle
+from hashell.language.parse import KEYWORDS, parse_text
 from tests.shell.grammar.places import full_session
 
 

@@ -8,10 +8,10 @@ from typing import cast
 
 import msgspec
 
+from hashell.language.lower import read_cib
 from hashell.outcomes import Message
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse
 from tests.shell.memory import Shell

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hashell.cluster.config_files import Member
 from hashell.configuration.files import as_xml
 from hashell.errors import Refused, Usage
+from hashell.language.lower import read_cib
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import MoveSnapshot, Nodes, missing, read_snapshot
 from hashell.migration.live.record import MoveRecord
@@ -19,7 +20,6 @@ from hashell.migration.live.steps import Move, steps_of, unwanted
 from hashell.migration.live.targets import bound_resources, lasting_toml
 from hashell.migration.membership import Membership, Peer, toml_of
 from hashell.views.as_json import to_json
-from hashelld.cib.lang.lower import read_cib
 from tests.labs.worlds import SMALL
 from tests.shell.memory import Shell
 

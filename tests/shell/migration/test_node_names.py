@@ -11,11 +11,11 @@ import pytest
 from hashell.cluster.host_names import address_of
 from hashell.cluster.init.facts import facts_script
 from hashell.cluster.node_words import name_and_addresses
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.heartbeat.hacf import own_of
 from hashell.migration.keepalived.lines import ids_of
 from hashell.migration.sources import Order, convert
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.write import write_xml

@@ -14,6 +14,8 @@ from lxml import etree
 from msgspec.structs import replace
 
 from hashell.errors import Refused
+from hashell.language.lower import read_cib
+from hashell.language.quoting import quoted
 from hashell.migration.export.kinds import WRITERS
 from hashell.migration.export.origin import read_origin
 from hashell.migration.heartbeat.parameters import TWINS
@@ -22,8 +24,6 @@ from hashell.outcomes import Listing
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, to_dot
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.lower import read_cib
-from hashelld.cib.lang.quoting import quoted
 from hashelld.model.resource import Primitive, pairs_of, with_value
 from tests.shell.memory import Shell
 from tests.shell.migration.keepalived.files import block, imported, instance, params

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
+from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message
 from hashell.session.options import Options
 from hashelld.cib.diagnostic import errors
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from tests.shell.memory import Shell
 from tests.shell.migration.changes import SAMPLES, order_of, without_resolver

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.live.serving import places
 from hashell.migration.live.serving.old import OldNode
 from hashell.migration.live.serving.record import ImportRecord
@@ -14,8 +16,6 @@ from hashell.migration.live.serving.steps import first_plan, steps_of
 from hashell.migration.live.steps import is_frozen
 from hashell.migration.node_files import HERE, FilesBySsh, NodeFiles
 from hashell.migration.sources import Order, convert
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import properties
 from tests.labs.hosts.pair import AUTHKEYS, HARESOURCES
 from tests.shell.cluster.ssh.logins import Login

@@ -17,11 +17,11 @@ from hashell.client.zmq import ZmqClient
 from hashell.demo.cluster import Watcher, configuration
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import Refused
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import CibIs, GetCib
 from tests.shell.memory import TestAgents
 

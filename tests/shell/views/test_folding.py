@@ -8,10 +8,10 @@ from importlib.resources import files
 import pytest
 
 from hashell.grammar.pasted import as_typed, statements
+from hashell.language.tokens import scan
 from hashell.outcomes import Listing
 from hashell.views.render import show, written
 from hashell.views.theme import Theme
-from hashelld.cib.lang.tokens import scan
 from tests.shell.memory import Shell
 
 

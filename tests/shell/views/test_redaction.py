@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import HashellError, Refused
+from hashell.language.format import format_cib
 from hashell.outcomes import Listing
 from hashell.session.options import Options
 from hashell.views.render import written
 from hashell.views.theme import Theme
-from hashelld.cib.lang.format import format_cib
 from tests.shell.memory import WEB, Shell
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld import __version__
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.events import KeysLoaded
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import GetStatus, SetAttribute, StatusIs

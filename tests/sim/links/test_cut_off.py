@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.consensus.two_node import ISOLATED_WAIT_MS
 from hashelld.core.events import NetworksSeen
 from hashelld.model.cut_off import CutOffFrom, cut_off_from

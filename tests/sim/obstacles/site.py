@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashell.language.lower import read_cib
 from hashell.outcomes import Outcome
 from hashell.planning.wait import settle_all
 from hashell.run import run_line
@@ -10,7 +11,6 @@ from hashell.session.retry import Patience
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.sim.checks.witness import SimClient, runs_on

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.retry import Patience
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from tests.shell.memory import TestAgents
 from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.scenarios.steps import pair, settled, status_of

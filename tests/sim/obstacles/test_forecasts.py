@@ -8,6 +8,7 @@ import pytest
 
 from hashell.configuration.objects import with_attribute, with_meta
 from hashell.errors import Unreachable
+from hashell.language.lower import read_cib
 from hashell.planning.consequences import forecast
 from hashell.planning.forecasts import Forecast, forecast_of_dc
 from hashell.run import run_line
@@ -15,7 +16,6 @@ from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.core.requests.forecasts import TRIED_MAX
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, ForecastIs, GetForecast, Refused, Request

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.format import format_cib
+from hashell.language.format import format_cib
 from tests.sim.options.trial import FENCED_MS, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import shown_by
 

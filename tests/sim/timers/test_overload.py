@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from tests.sim.scenarios.steps import finish, settled
 from tests.sim.timers.steps import timers_of
 

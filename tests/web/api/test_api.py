@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 from jsonschema import Draft202012Validator
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.views.as_json import to_json
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire import client as wire
 from tests.shell.memory import WEB, Shell
 from tests.web.server.site import Answer, Browser, Site

@@ -11,10 +11,10 @@ from playwright.sync_api import Browser
 from hashell.configuration.objects import with_attribute
 from hashell.demo.cluster import Watcher
 from hashell.demo.nodes import DemoCluster
+from hashell.language.lower import read_cib
 from hashell.web.pages.record import record
 from hashell.web.server.context import Limits
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 from tests.web.browser.accessibility import check_for_everybody
 from tests.web.browser.conftest import Window

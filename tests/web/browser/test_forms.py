@@ -13,9 +13,9 @@ from hashell.demo.nodes import DemoCluster
 from hashell.demo.page import page_of
 from hashell.demo.run import STICKINESS, TAKEOVER_DELAY
 from hashell.demo.supervisor import Supervisor
+from hashell.language.format import format_cib
 from hashell.run import run_line
 from hashell.web.pages.record import fencings
-from hashelld.cib.lang.format import format_cib
 from tests.web.browser.accessibility import check_for_everybody
 from tests.web.browser.conftest import Window
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser
 
+from hashell.language.lower import read_cib
 from hashell.web.server.context import Limits
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DONE, FAILED, FENCING, OUTAGE, Incident
 from tests.shell.memory import NODES, NOON_MS, WEB

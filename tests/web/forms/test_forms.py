@@ -11,13 +11,13 @@ import pytest
 from hashell.cluster.recipes.catalog import web_recipes
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.grammar.words import join
+from hashell.language.format import format_cib
 from hashell.session.session import Session
 from hashell.web import actions
 from hashell.web.forms.addresses import address_of
 from hashell.web.forms.operations import advised_operations
 from hashell.web.forms.recipes import secret_parameters
 from hashell.web.pages.markup import path
-from hashelld.cib.lang.format import format_cib
 from hashelld.model.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, value_of
 from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents

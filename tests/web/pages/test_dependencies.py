@@ -7,10 +7,10 @@ from random import Random
 
 import pytest
 
+from hashell.language.lower import read_cib
 from hashell.views.graphs.configuration import configuration_graph
 from hashell.views.graphs.placing import SIGN_WIDTH, Point, place
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.resources import containers_of
 from tests.shell.memory import WEB, Shell
 from tests.web.pages.scene import read

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from hashell.grammar.registry import Command, all_commands
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.outcomes import Planned
 from hashell.web import actions
 from hashell.web.actions import Ran
 from hashell.web.pages.dialogs import question
 from hashell.web.values import Question, Viewer
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import value_of
 from hashelld.wire import client as wire
 from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 
-from hashelld.cib.lang.format import format_cib
+from hashell.language.format import format_cib
 from tests.labs.waiting import wait_until
 from tests.web.server.site import Site
 

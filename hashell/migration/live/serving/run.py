@@ -20,6 +20,7 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure.run import alone
 from hashell.errors import HashellError, Refused, Usage
+from hashell.language.lower import read_cib
 from hashell.migration import report
 from hashell.migration.imported import Imported
 from hashell.migration.live import record as records
@@ -39,7 +40,6 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashell.views.layout import one_line
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.procedures import Procedure, record_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices

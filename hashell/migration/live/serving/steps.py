@@ -27,6 +27,7 @@ from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Failed, HashellError, Refused
 from hashell.interrupts import INTERRUPTING, handled, uninterrupted
+from hashell.language.lower import read_cib
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.serving import places
@@ -41,7 +42,6 @@ from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.moves import preference
 from hashelld.cib.resources import fencing_devices, outermost_of
 from hashelld.model.ids import NodeId, ResourceId, without_number

@@ -10,7 +10,7 @@ import pytest
 from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.defaults import META, postgresql_versions
 from hashell.cluster.recipes.recipe import UNKNOWN_VERSION, Recipe, read_recipe
-from hashelld.cib.lang.parse import parse_text
+from hashell.language.parse import parse_text
 from hashelld.cib.view import ClusterView
 from hashelld.policy.plan import plan
 from hashelld.policy.state.expand import expand

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from hashell.cluster.sbd.disks import Disk, Header, Slot, Timeouts
 from hashell.cluster.sbd.survey import Machine, Watcher
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.lower import read_cib
 
 
 NODES = ("node1", "node2")

@@ -18,10 +18,10 @@ from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused, Usage
+from hashell.language.format import format_cib
 from hashell.migration.sources import COROSYNC, Order, convert
 from hashell.outcomes import Message
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.format import format_cib
 from hashelld.config.file import parse
 from tests.shell.cluster.sbd.machines import DEVICE, PATHS, TIMEOUTS, cib_of, disk, disks_with, machine
 from tests.shell.memory import Shell

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from hashell.language.format import format_cib
 from hashell.outcomes import Message
 from hashell.status.overview import active_nodes
-from hashelld.cib.lang.format import format_cib
 from tests.shell.memory import Shell
 
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from itertools import repeat
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.outcomes import Message
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from hashelld.wire.log import Author

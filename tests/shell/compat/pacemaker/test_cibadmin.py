@@ -15,7 +15,7 @@ from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered, run
 from hashell.compat.pacemaker.xml_changes import difference_of
 from hashell.compat.run import USAGE, Answer
-from hashelld.cib.lang.lower import read_cib
+from hashell.language.lower import read_cib
 from hashelld.cib.xml.document import read_document
 from hashelld.cib.xml.tree import read_tree, text_of
 from hashelld.cib.xml.write import write_xml

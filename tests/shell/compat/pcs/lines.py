@@ -9,8 +9,8 @@ from difflib import unified_diff
 from functools import cache
 from pathlib import Path
 
+from hashell.language.format import format_object
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.lang.format import format_object
 from hashelld.cib.xml.document import read_any
 from hashelld.cib.xml.tree import read_tree
 

@@ -10,8 +10,8 @@ from collections.abc import Iterable
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 
+from hashell.language.lower import read_cib
 from hashell.main import main
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write import write_xml
 from hashelld.cib.xml.write_status import written_view

@@ -17,12 +17,12 @@ from hashell.compat.connection import with_shadows
 from hashell.compat.pacemaker import run as pacemaker
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.run import OK, Answer
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.agents import shims
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from tests.sim.checks.witness import SimClient

@@ -10,9 +10,9 @@ import pytest
 
 from hashell.errors import Refused, Usage
 from hashell.grammar.registry import all_commands
+from hashell.language.lower import read_cib
 from hashell.main import main
 from hashell.terminal.prompt.mistakes import remarks
-from hashelld.cib.lang.lower import read_cib
 from tests.shell.commands.steps import text
 from tests.shell.configuration.gate.lines import PROMOTABLE
 from tests.shell.configuration.gate.steps import foreseen, prepared, said, shown

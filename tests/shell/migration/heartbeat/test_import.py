@@ -8,10 +8,10 @@ from textwrap import indent
 import msgspec
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.migration.account import Fate
 from hashell.migration.heartbeat.translate import HeartbeatFiles, read
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse, to_settings
 from hashelld.policy.plan import plan

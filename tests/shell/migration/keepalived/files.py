@@ -5,10 +5,10 @@ from __future__ import annotations
 import tempfile
 from pathlib import Path
 
+from hashell.language.lower import read_cib
 from hashell.migration.imported import Imported
 from hashell.migration.sources import Order
 from hashelld.cib.diagnostic import errors
-from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.resource import Primitive
 from hashelld.policy.attributes import Attributes

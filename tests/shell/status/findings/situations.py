@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from hashell.language.lower import read_cib
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.client import Cleanup, SetAttribute
 from tests.shell.memory import TestAgents, TestPrograms

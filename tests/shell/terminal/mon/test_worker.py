@@ -8,10 +8,10 @@ import threading
 import pytest
 
 from hashell.errors import Unreachable
+from hashell.language.lower import read_cib
 from hashell.session.session import Session
 from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost
 from hashell.terminal.mon.worker import Worker
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire import client as wire
 from tests.shell.memory import MemoryClient, TestAgents
 

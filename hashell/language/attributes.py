@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.rules import RULE, read_rules
-from hashelld.cib.lang.tokens import Word
+from hashell.language.cursor import SCORE_TOKEN, Cursor
+from hashell.language.rules import RULE, read_rules
+from hashell.language.tokens import Word
 from hashelld.model.resource import (
     ATTRIBUTES,
     META,

@@ -7,9 +7,9 @@ from typing import Final
 
 import msgspec
 
+from hashell.language.tree import Statement
 from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Properties
-from hashelld.cib.lang.tree import Statement
 from hashelld.cib.properties import KNOWN, is_closed
 from hashelld.model.obsolete import is_gone
 

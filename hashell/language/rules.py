@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from hashell.language.cursor import SCORE_TOKEN, Cursor
+from hashell.language.tokens import Word
 from hashelld.cib.diagnostic import resembling
-from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.tokens import Word
 from hashelld.model.pattern import pattern
 from hashelld.model.rule import (
     COMPARISONS,

@@ -7,10 +7,10 @@ from typing import Final, NoReturn
 
 import msgspec
 
-from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.rules import plain_score, read_rule_score, read_rules
-from hashelld.cib.lang.sets import REQUIRE_ALL, Member, SetReader
-from hashelld.cib.lang.tokens import Word
+from hashell.language.cursor import Cursor
+from hashell.language.rules import plain_score, read_rule_score, read_rules
+from hashell.language.sets import REQUIRE_ALL, Member, SetReader
+from hashell.language.tokens import Word
 from hashelld.model.constraint import KINDS, LOSS_POLICIES, Colocation, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, is_id
 from hashelld.model.option import parse_boolean

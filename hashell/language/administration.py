@@ -7,9 +7,9 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.lang.attributes import Body, read_set
-from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.tokens import Word
+from hashell.language.attributes import Body, read_set
+from hashell.language.cursor import Cursor
+from hashell.language.tokens import Word
 from hashelld.model.administration import AclTarget, Alert, FencingLevel, Recipient, Topology
 from hashelld.model.ids import NodeId, ResourceId, is_account, is_id
 from hashelld.model.pattern import pattern

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from hashell.language.format import format_cib
+from hashell.language.lower import locate, read_cib
+from hashell.language.parse import parse_text
 from hashelld.cib.diagnostic import render
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import locate, read_cib
-from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.verify.configuration import verify
 
 

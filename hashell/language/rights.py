@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.language.cursor import Cursor
+from hashell.language.tokens import Word
 from hashelld.cib.diagnostic import Severity
-from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.tokens import Word
 from hashelld.cib.rights.shortcuts import SHORTCUTS, xpath_of
 from hashelld.model.administration import AclRole, Permission
 from hashelld.model.ids import is_id

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.parse import parse_text
+from hashell.language.tokens import is_unfinished, scan
+from hashell.language.tree import Monitor
 from hashelld.cib.diagnostic import render, suggest
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.tokens import is_unfinished, scan
-from hashelld.cib.lang.tree import Monitor
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, Clone, Group, NvPair, Operation, Primitive

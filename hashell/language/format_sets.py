@@ -7,8 +7,8 @@ from typing import Final, assert_never
 
 import msgspec
 
-from hashelld.cib.lang.quoting import is_bare_word, quote_value, quote_word, quoted
-from hashelld.cib.lang.rules import TEST_ID, VALUE_SOURCE
+from hashell.language.quoting import is_bare_word, quote_value, quote_word, quoted
+from hashell.language.rules import TEST_ID, VALUE_SOURCE
 from hashelld.model.resource import AttributeSet, NvPair, Operation
 from hashelld.model.rule import (
     COMPARISONS,

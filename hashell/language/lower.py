@@ -8,15 +8,15 @@ from typing import Final
 
 import msgspec
 
+from hashell.language.merging import merge_node, merge_properties, replace_node
+from hashell.language.mistakes import slips_in
+from hashell.language.parse import parse_text
+from hashell.language.resolving import expanded, resolved
+from hashell.language.tokens import Word
+from hashell.language.tree import Fragment, Item, Monitor, Statement
 from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib, Object, Properties, candidate_keys, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.lang.merging import merge_node, merge_properties, replace_node
-from hashelld.cib.lang.mistakes import slips_in
-from hashelld.cib.lang.parse import parse_text
-from hashelld.cib.lang.resolving import expanded, resolved
-from hashelld.cib.lang.tokens import Word
-from hashelld.cib.lang.tree import Fragment, Item, Monitor, Statement
 from hashelld.cib.references import children_of
 from hashelld.model.administration import Topology
 from hashelld.model.ids import ResourceId

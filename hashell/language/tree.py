@@ -7,9 +7,9 @@ from functools import cached_property
 
 import msgspec
 
+from hashell.language.tokens import Word
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Object
-from hashelld.cib.lang.tokens import Word
 from hashelld.model.ids import ResourceId
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final, TypeVar
 
-from hashelld.cib.lang.attributes import Body, read_set
-from hashelld.cib.lang.cursor import Cursor
+from hashell.language.attributes import Body, read_set
+from hashell.language.cursor import Cursor
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import META, PARAMS, Bundle, PortMapping, StorageMapping
 

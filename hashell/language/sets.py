@@ -11,8 +11,8 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.tokens import Word
+from hashell.language.cursor import SCORE_TOKEN, Cursor
+from hashell.language.tokens import Word
 from hashelld.model.constraint import ACTIONS, ResourceSet
 from hashelld.model.ids import ResourceId, is_id
 from hashelld.model.option import parse_boolean

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.cib.lang.format_sets import Ids, format_rule
-from hashelld.cib.lang.quoting import quote_value, quote_word
-from hashelld.cib.lang.sets import FORCE_SETS
+from hashell.language.format_sets import Ids, format_rule
+from hashell.language.quoting import quote_value, quote_word
+from hashell.language.sets import FORCE_SETS
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final, assert_never
 
+from hashell.language.attributes import OPERATIONS, XML_ATTRIBUTES, XML_CHILD
+from hashell.language.format_administration import alert_lines, role_lines, target_line, topology_lines
+from hashell.language.format_constraints import constraint_lines
+from hashell.language.format_sets import Ids, format_operations, format_pair, format_rule, format_sets
+from hashell.language.quoting import quote_value, quote_word, quoted
 from hashelld.cib.document import Cib, Object, Properties, key_of
-from hashelld.cib.lang.attributes import OPERATIONS, XML_ATTRIBUTES, XML_CHILD
-from hashelld.cib.lang.format_administration import alert_lines, role_lines, target_line, topology_lines
-from hashelld.cib.lang.format_constraints import constraint_lines
-from hashelld.cib.lang.format_sets import Ids, format_operations, format_pair, format_rule, format_sets
-from hashelld.cib.lang.quoting import quote_value, quote_word, quoted
 from hashelld.cib.references import referred_ids
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology, Unmodelled
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
@@ -119,7 +119,7 @@ def _lines(item: Object, ids: Ids, nodes: tuple[str, ...]) -> list[str]:
             return [target_line(item)]
         case Unmodelled():
             # Few configurations have such objects, so what reads XML is only loaded for them.
-            from hashelld.cib.lang.fragment import format_unmodelled
+            from hashell.language.fragment import format_unmodelled
 
             return f"xml {format_unmodelled(item)}".splitlines()
         case _:

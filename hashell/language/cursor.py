@@ -7,8 +7,8 @@ from typing import Final, NoReturn
 
 import msgspec
 
+from hashell.language.tokens import Word
 from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
-from hashelld.cib.lang.tokens import Word
 from hashelld.model.ids import ID_LENGTH_MAX, is_id
 from hashelld.model.options import ROLES, canonical_role
 from hashelld.model.pattern import pattern

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.format import format_cib, format_object
+from hashell.language.lower import Mode, locate, lower, read_cib
+from hashell.language.parse import parse_text
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.lang.format import format_cib, format_object
-from hashelld.cib.lang.lower import Mode, locate, lower, read_cib
-from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.resource import Agent
 

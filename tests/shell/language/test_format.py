@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.language.format import format_cib, format_object, keyword_of
+from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib, format_object, keyword_of
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.administration import AclTarget
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.node import Node

@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.language.attributes import XML_ATTRIBUTES, XML_CHILD
+from hashell.language.cursor import Cursor
+from hashell.language.rules import RULE, read_rules
+from hashell.language.tokens import Word
+from hashell.language.tree import Fragment
 from hashelld.cib.diagnostic import suggest
-from hashelld.cib.lang.attributes import XML_ATTRIBUTES, XML_CHILD
-from hashelld.cib.lang.cursor import Cursor
-from hashelld.cib.lang.rules import RULE, read_rules
-from hashelld.cib.lang.tokens import Word
-from hashelld.cib.lang.tree import Fragment
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
 from hashelld.model.administration import Unmodelled

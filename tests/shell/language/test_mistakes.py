@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.lang.format import format_object
-from hashelld.cib.lang.lower import Mode, lower, read_cib
-from hashelld.cib.lang.parse import parse_text
+from hashell.language.format import format_object
+from hashell.language.lower import Mode, lower, read_cib
+from hashell.language.parse import parse_text
 
 
 BASE, _ = read_cib("""\

@@ -6,12 +6,12 @@ from typing import Final
 
 import msgspec
 
+from hashell.language.attributes import CONTAINER_SECTIONS, NODE_SECTIONS, PRIMITIVE_SECTIONS, Body, read_set
+from hashell.language.cursor import SCORE_TOKEN, Cursor
+from hashell.language.rules import RULE
+from hashell.language.tokens import Word
+from hashell.language.tree import Monitor
 from hashelld.cib.document import DEFAULT_SETS, Properties
-from hashelld.cib.lang.attributes import CONTAINER_SECTIONS, NODE_SECTIONS, PRIMITIVE_SECTIONS, Body, read_set
-from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.rules import RULE
-from hashelld.cib.lang.tokens import Word
-from hashelld.cib.lang.tree import Monitor
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NodeId, ResourceId, is_id
 from hashelld.model.node import Node

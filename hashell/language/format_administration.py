@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashelld.cib.lang.administration import SELECT, TO
-from hashelld.cib.lang.format_sets import Ids, format_sets
-from hashelld.cib.lang.quoting import is_bare_word, quote_value, quote_word
+from hashell.language.administration import SELECT, TO
+from hashell.language.format_sets import Ids, format_sets
+from hashell.language.quoting import is_bare_word, quote_value, quote_word
 from hashelld.cib.rights.shortcuts import shortcut_of
 from hashelld.model.administration import (
     AclRole,

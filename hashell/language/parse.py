@@ -11,14 +11,12 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.diagnostic import Diagnostic, suggest
-from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
-from hashelld.cib.lang.administration import read_acl_target, read_alert, read_topology
-from hashelld.cib.lang.bundle import read_bundle
-from hashelld.cib.lang.constraints import read_colocation, read_location, read_order, read_ticket
-from hashelld.cib.lang.cursor import Cursor, SyntaxRefused
-from hashelld.cib.lang.fragment import read_fragment, read_lifetime, read_unknown, tail_of
-from hashelld.cib.lang.objects import (
+from hashell.language.administration import read_acl_target, read_alert, read_topology
+from hashell.language.bundle import read_bundle
+from hashell.language.constraints import read_colocation, read_location, read_order, read_ticket
+from hashell.language.cursor import Cursor, SyntaxRefused
+from hashell.language.fragment import read_fragment, read_lifetime, read_unknown, tail_of
+from hashell.language.objects import (
     read_clone,
     read_group,
     read_master,
@@ -30,9 +28,11 @@ from hashelld.cib.lang.objects import (
     read_tag,
     read_template,
 )
-from hashelld.cib.lang.rights import read_role
-from hashelld.cib.lang.tokens import Word, scan
-from hashelld.cib.lang.tree import Fragment, Item, Monitor, Statement
+from hashell.language.rights import read_role
+from hashell.language.tokens import Word, scan
+from hashell.language.tree import Fragment, Item, Monitor, Statement
+from hashelld.cib.diagnostic import Diagnostic, suggest
+from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
 from hashelld.model.administration import Alert
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.node import Node
