@@ -209,15 +209,15 @@ class OfflineClient:
         Only the modules that read the file's language are imported.
         """
         if self._is_language:
+            from hashell.editing.new_names import as_pacemaker_reads
             from hashell.language.lower import read_cib
-            from hashelld.cib.new_names import as_pacemaker_reads
 
             cib, found = read_cib(text)
             if wrong := errors(found):
                 said = "\n".join((f"{self._path}:", *all_rendered(wrong, lambda one: render(one, text))))
                 raise Refused(said, problems=problems_of(wrong, text, self._path))
             return as_pacemaker_reads(cib), None
-        from hashelld.cib.opening import opened
+        from hashell.editing.opening import opened
         from hashelld.cib.xml.document import read_any
 
         try:
@@ -238,7 +238,7 @@ class OfflineClient:
             from hashell.language.format import format_cib
 
             return format_cib(cib)
-        from hashelld.cib.schema import fitted
+        from hashell.editing.upgrade.schema import fitted
         from hashelld.cib.xml.document import document_of, raise_epoch, write_document
         from hashelld.cib.xml.write import XmlImpossible, write_xml
 

@@ -13,6 +13,7 @@ from hashell.configuration.changes import with_agents_values, with_members
 from hashell.configuration.checks import check_change
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
+from hashell.editing.new_names import as_pacemaker_reads
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.grammar.kinds import Kind, OutputPath, Path, ShowSecrets, flag, word
@@ -28,7 +29,6 @@ from hashelld.cib.diagnostic import errors, render, suggest
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.procedures import with_records_of, without_records
 from hashelld.model.ids import is_id
 from hashelld.model.wording import counted

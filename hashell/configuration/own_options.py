@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hashell.editing.new_names import is_too_old
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties, key_of
-from hashelld.cib.new_names import is_too_old
 from hashelld.cib.properties import occurrences, properties
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import NEW_NAMES, OWN_META_ATTRIBUTES

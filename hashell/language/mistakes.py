@@ -7,11 +7,11 @@ from typing import Final
 
 import msgspec
 
+from hashell.editing.upgrade.obsolete import is_gone
 from hashell.language.tree import Statement
 from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Properties
 from hashelld.cib.properties import KNOWN, is_closed
-from hashelld.model.obsolete import is_gone
 
 
 _HARMLESS: Final = frozenset({"empty-section", "missing-value", "missing-role"})

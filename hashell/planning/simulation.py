@@ -7,6 +7,7 @@ import time
 from msgspec.structs import replace
 
 from hashell.client.dot import draw
+from hashell.editing.opening import opened
 from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
@@ -18,7 +19,6 @@ from hashell.planning.preview import active
 from hashell.session.session import Session
 from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.document import Cib
-from hashelld.cib.opening import opened
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.status import view_of

@@ -515,8 +515,8 @@ class Session:
         is_marked = is_marked and self.client.software == "hashelld"
         if not is_marked and not any(map(was_shown, _put(edits))):
             return edits
+        from hashell.editing.new_names import to_store
         from hashelld.cib.diff import difference
-        from hashelld.cib.new_names import to_store
 
         stored = self.applied().cib
         after = without_own(stored, edited(stored, edits), self.status().cluster)

@@ -29,7 +29,7 @@ from hashelld.wire.client import StatusIs
 
 
 _SOURCES: Final = (
-    "hashell/language",
+    *("hashell/editing", "hashell/language"),
     *("hashell/outcomes", "hashell/planning", "hashell/status", "hashell/views", "hashelld/agents", "hashelld/cib"),
     *("hashelld/forecast", "hashelld/model", "hashelld/policy", "hashelld/takeover", "hashelld/wire"),
 )

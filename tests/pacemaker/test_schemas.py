@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from hashell.client.pacemaker.schemas import refusal_by_schema
+from hashell.editing.upgrade.dropped import dropped, rewritten
 from hashell.language.lower import read_cib
-from hashelld.cib.dropped import dropped, rewritten
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.cib.xml.write import configuration

@@ -20,7 +20,7 @@ DIAGNOSTIC = {"Diagnostic", "error", "objection", "_diagnostic", "_report", "ref
 """What makes a diagnostic, with the code as its second argument."""
 OF_UNKNOWN = {"report_unknown": 2, "refuse_unknown": 2, "check_word": 3, "_read_options": 2, "_read_given": 2}
 """What makes the code `unknown-WHAT`, and the place of WHAT among its arguments."""
-CHECKS = ("hashell.language", "hashelld.cib", "hashell.configuration", "hashell.cluster.recipes")
+CHECKS = ("hashell.editing", "hashell.language", "hashelld.cib", "hashell.configuration", "hashell.cluster.recipes")
 LISTED = [code for codes in CODES for code in codes]
 
 

@@ -22,9 +22,9 @@ OTHER_USES = {
     "hashell.migration.live.steps": {"maintenance-mode", "stonith-enabled"},
     "hashelld.policy.no_quorum": {"stonith-enabled", "stop-orphan-resources", "stop-all-resources", "no-quorum-policy"},
     # They convert old configurations.
-    "hashelld.cib.dropped": {"remove-after-stop", "stonith-action"},
-    "hashelld.cib.upgrade": {"cluster-delay"},
-    "hashelld.cib.xml.oldest.upgrade": {
+    "hashell.editing.upgrade.dropped": {"remove-after-stop", "stonith-action"},
+    "hashell.editing.upgrade.upgrade": {"cluster-delay"},
+    "hashell.editing.upgrade.oldest.upgrade": {
         "cluster-delay",
         "join-integration-timeout",
         "join-finalization-timeout",
@@ -32,7 +32,8 @@ OTHER_USES = {
         "default-migration-threshold",
         "stonith-enabled",
     },
-    "hashelld.model.obsolete": {row.name for row in CLUSTER_PROPERTIES if row.deprecated} | {"cluster-infrastructure"},
+    "hashell.editing.upgrade.obsolete": {row.name for row in CLUSTER_PROPERTIES if row.deprecated}
+    | {"cluster-infrastructure"},
     # An attribute in XML has the same name.
     "hashelld.answers.crm_mon_xml": {
         "stonith-enabled",
@@ -88,7 +89,7 @@ def test_no_module_looks_a_property_up_by_one_name():
 
 
 def test_only_the_reader_of_resources_and_the_policy_engine_ask_for_promotable():
-    readers = ("hashelld.cib.resources", "hashelld.policy.state.meta", "hashelld.cib.upgrade")
+    readers = ("hashelld.cib.resources", "hashelld.policy.state.meta", "hashell.editing.upgrade.upgrade")
     wrong = [
         module.at(node.lineno, "reads promotable; use is_promotable(cib, name)")
         for module, node in nodes_outside(*readers)

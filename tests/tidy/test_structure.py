@@ -11,7 +11,7 @@ from tests.tidy.sources import OURS, ROOT, modules
 
 pytestmark = pytest.mark.gate
 
-FOLDERS_OF_THE_SHELL_MAX = 19
+FOLDERS_OF_THE_SHELL_MAX = 20
 LINES_IN_A_FILE_MAX = 600
 TOP_LEVEL = {
     *("pyproject.toml", "README.md", "CHANGELOG.md", "LICENSE", ".gitignore", ".ci"),

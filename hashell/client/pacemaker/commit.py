@@ -17,14 +17,14 @@ from hashell.client.pacemaker.refusals import SECRETS
 from hashell.client.pacemaker.schemas import refusal_by_schema
 from hashell.client.pacemaker.sent import Sent
 from hashell.client.pacemaker.snapshot import Reader, Snapshot, author_of
+from hashell.editing.upgrade.dropped import rewritten
+from hashell.editing.upgrade.schema import OF_PACEMAKER_3, VALIDATE_WITH, schema_of
 from hashell.errors import HashellError, Refused, TimedOut, Unreachable
 from hashell.files import create_temporary
 from hashelld.cib.diff import difference
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties, key_of
-from hashelld.cib.dropped import rewritten
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER
-from hashelld.cib.schema import OF_PACEMAKER_3, VALIDATE_WITH, schema_of
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write import XmlImpossible, configuration
 from hashelld.model.ids import Version

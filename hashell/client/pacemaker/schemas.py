@@ -6,9 +6,9 @@ import os
 from pathlib import Path
 from typing import Final
 
+from hashell.editing.upgrade.dropped import dropped
+from hashell.editing.upgrade.schema import OF_PACEMAKER_3, VALIDATE_WITH, schema_for, schema_of
 from hashelld.cib.document import Cib
-from hashelld.cib.dropped import dropped
-from hashelld.cib.schema import OF_PACEMAKER_3, VALIDATE_WITH, schema_for, schema_of
 from hashelld.cib.xml.tree import Element
 from hashelld.cib.xml.write import configuration
 from hashelld.wire import client as wire

@@ -9,9 +9,9 @@ import msgspec
 
 from hashell.client.offline_commit import Known
 from hashell.client.pacemaker import cli
+from hashell.editing.new_names import as_pacemaker_reads
 from hashell.errors import Refused
 from hashelld.cib.document import Cib
-from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.xml.read import XmlRefused, read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.model.ids import Epoch, NodeId, Version

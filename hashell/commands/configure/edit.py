@@ -12,6 +12,7 @@ from hashell.configuration.changes import CONFIGURE, replace_draft, with_left_be
 from hashell.configuration.checks import TYPED, Origin, refuse, resolver, told
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.selection import Selector, part, selected
+from hashell.editing.new_names import agreeing
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import program
 from hashell.grammar.registry import command
@@ -24,7 +25,6 @@ from hashell.settings import read
 from hashell.terminal.editor import edit_text
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.new_names import agreeing
 
 
 @command(

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from hashell.configuration.changes import CONFIGURE, replace_draft
+from hashell.editing.upgrade.upgrade import upgraded
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.document import key_of
-from hashelld.cib.upgrade import upgraded
 
 
 @command(CONFIGURE, "upgrade", examples=("configure upgrade",), in_web=True)

@@ -11,12 +11,12 @@ from hashell.client.offline import OfflineClient
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.documents import parsed, xml_in
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
+from hashell.editing.new_names import as_pacemaker_reads
 from hashell.files import NotWritten, write_file
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.edit import Edit
-from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.reasons import heard_nodes
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import raise_epoch

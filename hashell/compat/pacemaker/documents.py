@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, INVALID, ToolFailed
+from hashell.editing.upgrade.schema import VALIDATE_WITH
 from hashell.errors import Refused
 from hashell.files import read_unpacked
 from hashell.session.draft import edited
@@ -13,7 +14,6 @@ from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.schema import VALIDATE_WITH
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import read_whole
 from hashelld.cib.xml.tree import Element, XmlImpossible, XmlRefused, read_tree, writable

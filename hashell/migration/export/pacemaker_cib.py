@@ -8,11 +8,11 @@ from typing import Final
 
 import msgspec
 
+from hashell.editing.new_names import with_old_names
 from hashell.migration.export.addresses import with_ipaddr2
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.holds import OPTION, holding
-from hashelld.cib.new_names import with_old_names
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node

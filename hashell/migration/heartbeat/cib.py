@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.editing.opening import opened
+from hashell.editing.upgrade.oldest.resources import RESOURCES
+from hashell.editing.upgrade.oldest.upgrade import property_of_today
 from hashell.language.format import format_cib
 from hashell.migration.account import Account, Fate
 from hashell.migration.tags import Tag, read_tags
-from hashelld.cib.opening import opened
 from hashelld.cib.xml.document import read_any
-from hashelld.cib.xml.oldest.resources import RESOURCES
-from hashelld.cib.xml.oldest.upgrade import property_of_today
 from hashelld.cib.xml.tree import XmlRefused
 
 

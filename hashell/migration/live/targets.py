@@ -21,6 +21,7 @@ from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
 from hashell.configuration.files import as_xml, from_xml
 from hashell.distributions import how_to_install
+from hashell.editing.new_names import marked
 from hashell.errors import Refused
 from hashell.files import read_bytes, read_file
 from hashell.migration.account import Account, without_effect
@@ -44,7 +45,6 @@ from hashelld.agents.shims import ASKED, SHOWN
 from hashelld.agents.shims.scripts import MARK
 from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
-from hashelld.cib.new_names import marked
 from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.address import is_address

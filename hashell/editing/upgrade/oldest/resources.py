@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.cib.xml.oldest.changes import Changes
+from hashell.editing.upgrade.oldest.changes import Changes
 from hashelld.cib.xml.sets import META, PARAMS
 from hashelld.cib.xml.tree import Element
 from hashelld.model.options import canonical_role

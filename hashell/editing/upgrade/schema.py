@@ -9,10 +9,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.editing.upgrade.dropped import rewritten
+from hashell.editing.upgrade.roles import with_roles
+from hashell.editing.upgrade.upgrade import accepted
 from hashelld.cib.document import Cib
-from hashelld.cib.dropped import rewritten
-from hashelld.cib.roles import with_roles
-from hashelld.cib.upgrade import accepted
 from hashelld.cib.xml.document import XmlDocument
 from hashelld.cib.xml.tree import Element
 from hashelld.cib.xml.write import configuration

@@ -7,11 +7,11 @@ import sys
 
 import pytest
 
+from hashell.editing.opening import Opened, opened
+from hashell.editing.upgrade.oldest.resources import threshold_of
 from hashell.language.format import format_cib
-from hashelld.cib.opening import Opened, opened
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.document import read_any
-from hashelld.cib.xml.oldest.resources import threshold_of
 
 
 UUID = "c2a0bd5e-9a35-4d21-a2ae-3e4d8e2f0c11"
@@ -191,8 +191,8 @@ def test_unknown_elements_are_kept_and_told_with_their_line() -> None:
 
 def test_the_upgrade_is_loaded_only_for_old_files() -> None:
     code = (
-        "import sys; from hashelld.cib.opening import opened; from hashelld.cib.xml.document import read_any;"
+        "import sys; from hashell.editing.opening import opened; from hashelld.cib.xml.document import read_any;"
         "opened('<cib validate-with=\"pacemaker-3.9\"><configuration/></cib>', read_any);"
-        "print([name for name in sys.modules if 'oldest' in name or name == 'hashelld.cib.upgrade'])"
+        "print([name for name in sys.modules if 'oldest' in name or name == 'hashell.editing.upgrade.upgrade'])"
     )
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout == "[]\n"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.xml.oldest.changes import Changes
+from hashell.editing.upgrade.oldest.changes import Changes
 from hashelld.cib.xml.tree import Element
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import canonical_role

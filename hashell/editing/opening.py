@@ -8,8 +8,8 @@ from typing import Final
 
 import msgspec
 
+from hashell.editing.new_names import as_pacemaker_reads
 from hashelld.cib.document import Cib
-from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.properties import FENCING, is_set
 from hashelld.cib.xml.tree import Element, read_tree, text_of
 from hashelld.model.administration import Unmodelled
@@ -49,13 +49,13 @@ def opened(text: str, read: Callable[[Element], Cib], into: Cib | None = None) -
     is_first = False
     changes: tuple[str, ...] = ()
     if any(mark in text for mark in _MARKS):
-        from hashelld.cib.xml.oldest.upgrade import upgrade
+        from hashell.editing.upgrade.oldest.upgrade import upgrade
 
         has_fencing = into is not None and is_set(into, FENCING)
         is_first, changes = upgrade(root, has_fencing=has_fencing)
     cib = as_pacemaker_reads(read(root), root.get("crm_feature_set") or "")
     if is_first:
-        from hashelld.cib.upgrade import accepted, upgraded
+        from hashell.editing.upgrade.upgrade import accepted, upgraded
 
         cib, more = accepted(cib)
         cib, changes = upgraded(cib), (*changes, *more)

@@ -9,8 +9,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.editing.upgrade.upgrade import upgraded
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.upgrade import upgraded
 from hashelld.cib.xml.tree import Element
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId

@@ -6,14 +6,14 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from hashell.editing.upgrade.obsolete import is_obsolete
+from hashell.editing.upgrade.oldest.changes import Changes
+from hashell.editing.upgrade.oldest.constraints import upgrade_constraint
+from hashell.editing.upgrade.oldest.naming import Ids
+from hashell.editing.upgrade.oldest.resources import failures_sentence, resources_in, threshold_of, upgrade_resource
 from hashelld.cib.properties import FENCING, Values
-from hashelld.cib.xml.oldest.changes import Changes
-from hashelld.cib.xml.oldest.constraints import upgrade_constraint
-from hashelld.cib.xml.oldest.naming import Ids
-from hashelld.cib.xml.oldest.resources import failures_sentence, resources_in, threshold_of, upgrade_resource
 from hashelld.cib.xml.sets import META, PARAMS
 from hashelld.cib.xml.tree import Element
-from hashelld.model.obsolete import is_obsolete
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import canonical_role, cluster_property
 

@@ -1,0 +1,1 @@
+"""What commands do to a configuration as a value: set, rename, delete, upgrade, check. Pure."""

@@ -1,0 +1,1 @@
+"""Converts old configurations, and keeps the schema that a document names true."""

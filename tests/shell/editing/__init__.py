@@ -1,0 +1,1 @@
+"""Edits, upgrades and checks of a configuration that only the shell makes."""
