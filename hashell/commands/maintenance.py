@@ -6,13 +6,13 @@ from typing import Annotated
 
 from hashell.configuration.agents import CHECKS, made_of, meaning_of, perform
 from hashell.configuration.objects import carry_out, check_runnable, with_meta
+from hashell.editing.change import set_property, unset_property
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import PrimitiveRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
-from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import MAINTENANCE, is_set, properties
 from hashelld.cib.resources import containers_of

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.cib.change import delete
+from hashell.editing.change import delete
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import EditRefused, Put, apply
 from hashelld.cib.properties import properties

@@ -12,6 +12,7 @@ from hashell.configuration.checks import Origin, refuse, resolver, told
 from hashell.configuration.connections import as_nodes, connections_in
 from hashell.editing.new_names import agreeing
 from hashell.editing.opening import opened
+from hashell.editing.spelling import respelled
 from hashell.editing.upgrade.upgrade import accepted
 from hashell.errors import Refused
 from hashell.files import name_of, read_file
@@ -25,7 +26,6 @@ from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.spelling import respelled
 from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.tree import XmlRefused
 from hashelld.cib.xml.write import XmlImpossible, write_xml

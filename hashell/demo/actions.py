@@ -12,6 +12,7 @@ from hashell.client.demo_control import State, order
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.configuration.objects import carry_out
+from hashell.editing.change import delete, set_property
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
 from hashell.language.lower import read_cib
 from hashell.outcomes import Message, Outcome, Table
@@ -19,7 +20,6 @@ from hashell.planning.readiness.voters import electorate_of
 from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
-from hashelld.cib.change import delete, set_property
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.properties import FENCING, properties
 from hashelld.cib.view import ClusterView, Event

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
 
+from hashell.editing.renaming import with_references, with_sets
 from hashelld.cib.document import Object, Properties, candidate_keys
 from hashelld.cib.references import Part, parts_of, references_in, sections_of
-from hashelld.cib.renaming import with_references, with_sets
 from hashelld.model.administration import Topology
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Primitive, Template

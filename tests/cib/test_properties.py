@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.editing.setting import set_property, unset_property
 from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import ClusterProperties, Values, enforces_acls, properties, unconditional_properties
-from hashelld.cib.setting import set_property, unset_property
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import ClusterView
 from hashelld.model.option import Option, OptionKind, parse_boolean

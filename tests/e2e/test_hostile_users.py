@@ -26,7 +26,7 @@ import os, grp, pwd, sys
 import hashell.client.connection
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import *
-from hashelld.cib.change import set_param, set_property
+from hashell.editing.change import set_param, set_property
 group = grp.getgrnam({GROUP!r}).gr_gid
 os.setgroups([group] if sys.argv[2] == "in" else [])
 os.setgid(group if sys.argv[2] == "in" else pwd.getpwnam({USER!r}).pw_gid)

@@ -11,9 +11,9 @@ import pytest
 
 from hashell.client.pacemaker.commit import patch_of
 from hashell.client.pacemaker.snapshot import Snapshot, version_of
+from hashell.editing.change import delete, rename
 from hashell.language.format import format_cib
 from hashell.language.lower import read_cib
-from hashelld.cib.change import delete, rename
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import EditRefused, apply
 from hashelld.cib.xml.read import read_configuration, read_xml

@@ -4,14 +4,7 @@ from __future__ import annotations
 
 
 ONLY_FOR_THE_SHELL = (
-    "hashelld.cib.change",
-    "hashelld.cib.containing",
-    "hashelld.cib.path",
-    "hashelld.cib.removal",
-    "hashelld.cib.renaming",
     "hashelld.cib.rights.shortcuts",
-    "hashelld.cib.setting",
-    "hashelld.cib.spelling",
     "hashelld.cib.verify.agents",
     "hashelld.cib.verify.devices",
     "hashelld.cib.verify.ignored",

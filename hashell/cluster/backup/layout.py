@@ -16,12 +16,12 @@ from hashell.cluster import config_files, instances
 from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, File, SavedNode
 from hashell.cluster.config_files import CONFIG_NAME
 from hashell.cluster.service import PLAIN, Service
+from hashell.editing.setting import set_property
 from hashell.errors import Refused
 from hashelld.cib.agents_values import without_bans
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import MAINTENANCE, properties
-from hashelld.cib.setting import set_property
 from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify

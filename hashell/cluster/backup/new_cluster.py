@@ -14,6 +14,7 @@ from hashell.cluster.backup.words import about_agents, made_text
 from hashell.cluster.procedures.recording import Recording
 from hashell.cluster.waiting import await_status
 from hashell.configuration.changes import with_agents_values
+from hashell.editing.setting import unset_property
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.heard import heard_nodes
@@ -30,7 +31,6 @@ from hashelld.cib.edit import apply
 from hashelld.cib.holds import marks_of
 from hashelld.cib.procedures import records_in, with_records_of, without_records
 from hashelld.cib.properties import MAINTENANCE, NoQuorum, properties
-from hashelld.cib.setting import unset_property
 from hashelld.model.node import Node
 from hashelld.model.wording import counted, listed, stated
 from hashelld.wire.client import ChangeQuorum, Done, StatusIs

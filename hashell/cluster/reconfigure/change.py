@@ -24,6 +24,7 @@ from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.rejoin import missing_of
 from hashell.cluster.waiting import STEADY_S
+from hashell.editing.change import set_property, unset_property
 from hashell.errors import Failed, HashellError
 from hashell.interrupts import handled, keeping_exit_code
 from hashell.session.draft import Conflicted
@@ -32,7 +33,6 @@ from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.views.layout import one_line
 from hashell.views.redaction.streams import safe
-from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.config.file import DEFAULT_PATH

@@ -7,14 +7,14 @@ from itertools import count
 from typing import Final
 
 from hashell.cluster.sbd.disks import Timeouts
+from hashell.editing.renaming import with_names
+from hashell.editing.setting import set_param, set_property, unset_property
 from hashell.language.lower import read_cib
 from hashelld.agents.outlet import host_map
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, WATCHDOG_TIMEOUT, properties
-from hashelld.cib.renaming import with_names
-from hashelld.cib.setting import set_param, set_property, unset_property
 from hashelld.model.administration import Topology
 from hashelld.model.device import SBD_AGENT, WATCHDOG, disks_parameter, disks_text
 from hashelld.model.duration import parse_duration

@@ -17,6 +17,7 @@ from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import arbiter_request, change_third_vote
 from hashell.configuration.objects import carry_out
+from hashell.editing.change import delete
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Cascade, Kind, flag, host_candidates, node_candidates, number, word
@@ -25,7 +26,6 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.retry import EventClock, NotYet
 from hashell.session.session import Session
-from hashelld.cib.change import delete
 from hashelld.cib.procedures import Procedure
 from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML

@@ -10,7 +10,10 @@ from msgspec.structs import replace
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.redefinition import redefined
+from hashell.editing.containing import following
 from hashell.editing.new_names import agreeing
+from hashell.editing.setting import unset_property
+from hashell.editing.spelling import respelled
 from hashell.editing.upgrade.upgrade import accepted, is_refused
 from hashell.grammar.secrecy import unmasked
 from hashell.language.lower import Mode, lower
@@ -19,13 +22,10 @@ from hashell.language.tree import Statement
 from hashell.outcomes import Outcome
 from hashell.session.draft import refuse_stars
 from hashell.session.session import Session
-from hashelld.cib.containing import following
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Properties, key_of
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import properties
-from hashelld.cib.setting import unset_property
-from hashelld.cib.spelling import respelled
 from hashelld.model.options import meta_attribute, operation_attribute
 from hashelld.model.resource import value_of
 from hashelld.model.secrecy.names import STARS

@@ -7,6 +7,7 @@ from typing import Annotated
 
 from hashell.configuration.changes import CONFIGURE, change_draft, replace_draft, with_members
 from hashell.configuration.checks import attempt
+from hashell.editing import change
 from hashell.errors import Incomplete
 from hashell.grammar import offers
 from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, resource_candidates, word
@@ -16,7 +17,6 @@ from hashell.grammar.value_kinds import ValueAtPath, value_paths
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashell.status.deletion import agree_on_cascade
-from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
 from hashelld.cib.references import children_of

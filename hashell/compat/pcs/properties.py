@@ -5,10 +5,10 @@ from __future__ import annotations
 from hashell.compat.pcs.job import Changed, Job, Shown
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.editing.setting import set_property, unset_property
 from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, is_set, properties
-from hashelld.cib.setting import set_property, unset_property
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES
 from hashelld.model.wording import by_count

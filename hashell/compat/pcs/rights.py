@@ -10,11 +10,11 @@ from hashell.compat.pcs.job import Changed, Job, Shown, check_new_id
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.values import put
+from hashell.editing.setting import set_property
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, apply
 from hashelld.cib.properties import ACLS, enforces_acls
 from hashelld.cib.references import generated_id
-from hashelld.cib.setting import set_property
 from hashelld.model.administration import AclRole, AclTarget, Permission
 
 

@@ -8,13 +8,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.editing.change import set_property
+from hashell.editing.renaming import with_sets
 from hashell.editing.upgrade.obsolete import GONE, MOVED, is_gone, is_obsolete
 from hashell.editing.upgrade.roles import with_roles
-from hashelld.cib.change import set_property
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, Cib, Object, Properties
 from hashelld.cib.edit import Edit, EditRefused, Put, apply
 from hashelld.cib.references import PARAMS_SUFFIX
-from hashelld.cib.renaming import with_sets
 from hashelld.model.constraint import Colocation
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean

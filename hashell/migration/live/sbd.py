@@ -14,6 +14,7 @@ from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.service import SBD_UNIT, TIE, UNTIE, has_mode, writing
 from hashell.cluster.sbd.settings import NO_WATCHDOG, for_hashelld, for_pacemaker
 from hashell.cluster.sbd.survey import Machine
+from hashell.editing.setting import set_property
 from hashell.files import read_file
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import systemctl
@@ -22,7 +23,6 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
-from hashelld.cib.setting import set_property
 from hashelld.config.file import DEFAULT_PATH, parse
 from hashelld.config.problems import ConfigError
 from hashelld.model.duration import format_duration

@@ -18,6 +18,7 @@ from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import is_only_connecting, only_connecting
 from hashell.configuration.files import as_xml, from_xml
+from hashell.editing.setting import set_property
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import BORNE, MoveSnapshot, Nodes
@@ -28,7 +29,6 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import MAINTENANCE
-from hashelld.cib.setting import set_property
 from hashelld.model.wording import counted
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import read_settings

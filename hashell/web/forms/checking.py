@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from hashell.configuration.checks import check_change, resolver
+from hashell.editing.containing import following
 from hashell.language.lower import Mode, locate, lower
 from hashell.language.parse import parse_text
 from hashell.language.tokens import scan
@@ -14,7 +15,6 @@ from hashell.session.session import Session
 from hashell.web.forms.fields import FORCE
 from hashell.web.forms.form import Change, Field, Form
 from hashell.web.forms.operations import ROW
-from hashelld.cib.containing import following
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.edit import apply
 from hashelld.model.secrecy.known import Known

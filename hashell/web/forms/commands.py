@@ -7,13 +7,13 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
+from hashell.editing.path import set_path, unset_path
 from hashell.grammar.secrecy import unmasked
 from hashell.grammar.words import glue, quote
 from hashell.language.format import format_object
 from hashell.web.forms.form import Change
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import EditRefused, Put
-from hashelld.cib.path import set_path, unset_path
 from hashelld.model.resource import META, PARAMS, Primitive, Resource, Template, pairs_of
 from hashelld.model.secrecy.values import masked
 

@@ -6,6 +6,7 @@ from functools import partial
 from typing import Final
 
 from hashell.configuration.checks import attempt
+from hashell.editing.setting import is_conditional, set_property
 from hashell.errors import NoSuch
 from hashell.language.quoting import quote_value
 from hashell.session.session import Session
@@ -15,7 +16,6 @@ from hashelld.cib.attribute_sets import ranked
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import touched
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, MAINTENANCE, NO_QUORUM_POLICY, WRITTEN_BY_CLUSTER
-from hashelld.cib.setting import is_conditional, set_property
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.wording import listed
 

@@ -7,8 +7,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from hashell.editing.change import delete, set_meta, set_node_attribute, set_param, set_property, unset_meta
 from hashell.language.lower import read_cib
-from hashelld.cib.change import delete, set_meta, set_node_attribute, set_param, set_property, unset_meta
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, apply

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing.spelling import respelled
 from hashell.editing.upgrade.schema import fitted
 from hashell.editing.upgrade.upgrade import accepted, upgraded
 from hashell.language.format import format_cib
 from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
-from hashelld.cib.spelling import respelled
 from hashelld.cib.xml.document import read_document, write_document
 from hashelld.model.metadata import Metadata, Parameter
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from hashelld.cib.change import rename
+from hashell.editing.change import rename
 from hashelld.cib.edit import Put
 from hashelld.core.settings import Watchdog
 from hashelld.model.ids import ResourceId

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing.setting import unset_property
 from hashelld.cib.edit import Put
-from hashelld.cib.setting import unset_property
 from tests.build import configuration
 from tests.sim.scenarios.steps import pair, settled, shots, shown_by, stand_alone
 from tests.sim.world import SimWorld

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.cib.change import rename
+from hashell.editing.change import rename
 from hashelld.cib.edit import Put
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.arrivals import Arrivals

@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.cib.change import rename
+from hashell.editing.change import rename
 from hashelld.cib.document import Cib, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.moves import moves_of, preference

@@ -9,13 +9,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.editing.setting import set_property
 from hashell.migration.live.steps import FROZEN
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.moves import ban
 from hashelld.cib.properties import MAINTENANCE, STOP_ALL
 from hashelld.cib.resources import containers_of, is_device, with_members
-from hashelld.cib.setting import set_property
 from hashelld.forecast.course import Placement
 from hashelld.model.address import is_address
 from hashelld.model.constraint import Location

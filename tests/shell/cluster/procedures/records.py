@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hashell.cluster.rolling.record import RollingRecord, as_object
 from hashell.cluster.rolling.snapshot import standby_edits
+from hashell.editing.setting import set_property
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.procedures import Procedure, ProcedureRecord, as_set
-from hashelld.cib.setting import set_property
 from tests.shell.memory import NODES, Shell
 
 

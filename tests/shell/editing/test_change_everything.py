@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing import change
 from hashell.language.format import format_cib, format_object
 from hashell.language.lower import locate, read_cib
 from hashell.language.parse import parse_text
-from hashelld.cib import change
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Delete, EditRefused, Put, apply, names_for_edits, touched

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hashell.editing.renaming import with_sets
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.references import PARAMS_SUFFIX
-from hashelld.cib.renaming import with_sets
 from hashelld.cib.resources import effective_agent
 from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 

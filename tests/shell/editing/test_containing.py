@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing import change
+from hashell.editing.containing import following
 from hashell.language.format import format_cib
 from hashell.language.lower import Mode, lower, read_cib
 from hashell.language.parse import parse_text
-from hashelld.cib import change
-from hashelld.cib.containing import following
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 

@@ -10,10 +10,10 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
+from hashell.editing.renaming import with_names
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.references import children_of, names_in
-from hashelld.cib.renaming import with_names
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Bundle, Clone, Group

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import msgspec
 
+from hashell.editing.setting import Edits, set_meta, set_param, unset_meta, unset_param
 from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, Put
-from hashelld.cib.setting import Edits, set_meta, set_param, unset_meta, unset_param
 from hashelld.model.duration import parse_duration
 from hashelld.model.options import operation_attribute
 from hashelld.model.resource import (

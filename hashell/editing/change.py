@@ -6,15 +6,11 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
-from hashelld.cib.containing import heirs, redirected
-from hashelld.cib.diagnostic import suggest
-from hashelld.cib.document import Cib, Object, key_of
-from hashelld.cib.edit import Delete, Edit, EditRefused, Put, names_for_edits
-from hashelld.cib.path import get_path, set_path, unset_path
-from hashelld.cib.references import children_of, names_in, parts_of, referrers
-from hashelld.cib.removal import names_any, without
-from hashelld.cib.renaming import with_id, with_names, with_references
-from hashelld.cib.setting import (
+from hashell.editing.containing import heirs, redirected
+from hashell.editing.path import get_path, set_path, unset_path
+from hashell.editing.removal import names_any, without
+from hashell.editing.renaming import with_id, with_names, with_references
+from hashell.editing.setting import (
     Edits,
     missing,
     node_of,
@@ -29,6 +25,10 @@ from hashelld.cib.setting import (
     unset_param,
     unset_property,
 )
+from hashelld.cib.diagnostic import suggest
+from hashelld.cib.document import Cib, Object, key_of
+from hashelld.cib.edit import Delete, Edit, EditRefused, Put, names_for_edits
+from hashelld.cib.references import children_of, names_in, parts_of, referrers
 from hashelld.model.administration import Topology, Unmodelled
 from hashelld.model.constraint import Constraint, Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, is_id

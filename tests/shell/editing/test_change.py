@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing import change
 from hashell.language.format import format_cib, format_object, unified
 from hashell.language.lower import read_cib
-from hashelld.cib import change
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.edit import Delete, EditRefused, Put, apply
 from hashelld.cib.verify.configuration import verify
