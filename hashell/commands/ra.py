@@ -6,6 +6,7 @@ from collections import Counter
 from typing import Annotated
 
 from hashell.configuration.agents import agents_of, described, validate
+from hashell.editing.checks.agents import is_needed
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import AgentName, Kind, agent_candidates, choice
 from hashell.grammar.offers import Hint
@@ -17,7 +18,6 @@ from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.diagnostic import suggest
-from hashelld.cib.verify.agents import is_needed
 from hashelld.model.abilities import abilities_of, is_board
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.resource import Agent

@@ -10,12 +10,12 @@ from functools import cache
 from hashell.client.demo_agents import pretended_metadata
 from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
+from hashell.editing.checks.agents import MetadataOf, short_stop_hint, verify_agents
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, members_of
-from hashelld.cib.verify.agents import MetadataOf, short_stop_hint, verify_agents
 from hashelld.model.metadata import Metadata, advised_timeouts
 from hashelld.model.resource import Agent, Primitive, Template
 from hashelld.model.units import is_listed

@@ -13,6 +13,7 @@ from hashell.client.demo_agents import stand_ins
 from hashell.client.demo_folder import demo_of
 from hashell.configuration import fence_action, own_options
 from hashell.configuration.secret_references import diagnostics
+from hashell.editing.checks.ignored import beyond_hashelld
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.language.lower import Resolver, default_agent, locate
 from hashell.language.tree import Statement
@@ -27,7 +28,6 @@ from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.contradictions import with_old_contradictions
-from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.cib.verify.orders import closing_old_loops
 from hashelld.io.plans.effort import bounded
 from hashelld.model.abilities import abilities_of

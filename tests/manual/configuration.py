@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hashell.client.agents import InstalledAgents
+from hashell.editing.checks.agents import verify_agents
 from hashell.language.lower import Mode, lower
 from hashell.language.parse import parse_text
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.references import children_of
-from hashelld.cib.verify.agents import verify_agents
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.resource import Primitive
 from tests.manual.pages import Wrong

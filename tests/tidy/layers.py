@@ -5,9 +5,6 @@ from __future__ import annotations
 
 ONLY_FOR_THE_SHELL = (
     "hashelld.cib.rights.shortcuts",
-    "hashelld.cib.verify.agents",
-    "hashelld.cib.verify.devices",
-    "hashelld.cib.verify.ignored",
     "hashelld.cib.xml.document",
     "hashelld.io.stored.copies",
     "hashelld.policy.action_text",

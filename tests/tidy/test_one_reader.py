@@ -45,7 +45,7 @@ OTHER_USES = {
     "hashelld.cib.xml.history": {"shutdown-lock"},
     "hashelld.cib.xml.write_status": {"shutdown-lock"},
     # A parameter of devices has the same name.
-    "hashelld.cib.verify.agents": {"stonith-timeout"},
+    "hashell.editing.checks.agents": {"stonith-timeout"},
     "hashelld.model.device": {"stonith-timeout"},
     # A meta attribute of actions has the same name.
     "hashelld.takeover.priority_delay": {"priority-fencing-delay"},

@@ -9,11 +9,11 @@ from typing import TypeAlias
 import msgspec
 from msgspec.structs import replace
 
+from hashell.editing.checks.agents import MetadataOf
 from hashell.planning.failback.away import Away, with_obstacles
 from hashell.planning.failback.homes import seats
 from hashell.planning.failback.way_home import Way, at_rest, way_home, with_constraints
 from hashelld.cib.document import Cib
-from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed

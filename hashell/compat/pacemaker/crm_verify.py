@@ -7,6 +7,7 @@ from typing import Final
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.output import delivered
 from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
+from hashell.editing.checks.ignored import beyond_hashelld
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashelld.agents.shims.declared import WITH_H
@@ -16,7 +17,6 @@ from hashelld.answers.results import Reply
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.configuration import verify
-from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.cib.xml.document import read_whole
 from hashelld.cib.xml.tree import XmlRefused, read_tree
 

@@ -9,6 +9,7 @@ import msgspec
 
 from hashell.cluster.machines import machines_of
 from hashell.configuration.connections import as_nodes, connections_in
+from hashell.editing.checks.ignored import beyond_hashelld
 from hashell.errors import Refused
 from hashell.interrupts import handled, has_hung_up
 from hashell.migration.live import record as records
@@ -22,7 +23,6 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.views.layout import one_line
 from hashelld.cib.document import Cib
-from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.model.address import without_domain
 
 

@@ -13,13 +13,13 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.editing.checks.agents import MetadataOf
 from hashell.outcomes import Planned
 from hashell.planning.consequences import finished
 from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
 from hashelld.cib.edit import Put, apply
-from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role

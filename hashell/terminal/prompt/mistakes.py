@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.configuration.redefinition import redefined
+from hashell.editing.checks.agents import verify_agents
 from hashell.errors import HashellError
 from hashell.grammar.bind import bind, meant
 from hashell.grammar.complete import choice_at, choice_on_line, word_start
@@ -22,7 +23,6 @@ from hashell.language.parse import KEYWORDS, parse_text
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused, Put, apply
-from hashelld.cib.verify.agents import verify_agents
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, Primitive, Template

@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping
 
 from msgspec.structs import replace
 
+from hashell.editing.checks.agents import is_needed
 from hashell.editing.setting import is_conditional, with_plain_value
 from hashell.grammar import values
 from hashell.grammar.offers import Stem
@@ -15,7 +16,6 @@ from hashell.session.session import Session
 from hashell.web.forms.fields import FORCE, ask_options, field_of, sentence
 from hashell.web.forms.form import Field, Form
 from hashelld.cib.resources import inherited_meta
-from hashelld.cib.verify.agents import is_needed
 from hashelld.model.metadata import Parameter
 from hashelld.model.options import META_ATTRIBUTES
 from hashelld.model.resource import PARAMS, Agent, AttributeSet, Clone, Resource, pairs_of, with_value

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from hashell.configuration import own_options
+from hashell.editing.checks.ignored import ignored_settings
 from hashell.errors import Refused
 from hashell.run import run_line
 from hashell.session.session import Session
-from hashelld.cib.verify.ignored import ignored_settings
 from hashelld.model.options import META_ATTRIBUTES, OWN_META_ATTRIBUTES
 from tests.build import configuration
 from tests.shell.conftest import Run

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.configuration.agent_checks import short_stops
-from hashelld.cib.verify.agents import verify_agents
+from hashell.editing.checks.agents import verify_agents
 from hashelld.model.metadata import AdvisedAction, Metadata
 from tests.build import configuration
 

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from hashelld.cib.verify.ignored import ignored_settings
+from hashell.editing.checks.ignored import ignored_settings
 from hashelld.model.option import Option, OptionKind
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES
 from tests.build import configuration

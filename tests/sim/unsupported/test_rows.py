@@ -8,10 +8,10 @@ import pytest
 
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered
+from hashell.editing.checks.ignored import beyond_hashelld
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashelld.cib.edit import Put
-from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.model.unsupported import BUNDLE, CONNECTION, GUEST, Handling, Unsupported
 from tests.build import configuration
 from tests.sim.options.trial import REST_MS, WATCHED, Trial, web

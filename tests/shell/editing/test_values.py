@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.editing.checks.agents import verify_agents
 from hashell.language.lower import read_cib
 from hashelld.cib.diagnostic import Severity
-from hashelld.cib.verify.agents import verify_agents
 from hashelld.model.metadata import parse_metadata
 
 

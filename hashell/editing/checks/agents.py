@@ -9,11 +9,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.editing.checks.devices import check_devices
 from hashelld.cib.diagnostic import Diagnostic, Severity, resembling, suggest
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
-from hashelld.cib.verify.devices import check_devices
 from hashelld.model.device import NULL, SUICIDE, disks_parameter
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.floating import ADDRESS, IPADDR2
