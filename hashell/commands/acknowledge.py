@@ -15,13 +15,13 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.findings.facts import DAY_MS
 from hashell.status.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
+from hashell.views.incident_text import told
 from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import KINDS, Incident
 from hashelld.model.wording import listed
-from hashelld.policy.incident_text import told
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.distrust import Distrusted
 from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs

@@ -16,9 +16,9 @@ from hashell.outcomes import Candidate, Incidents, Outcome, Table
 from hashell.session.session import Session
 from hashell.status.events import happened
 from hashell.status.window import is_shown, newest
+from hashell.views.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
 from hashell.views.times import local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, RESTARTED, WRONG_KEY, Incident
-from hashelld.policy.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
 from hashelld.wire.client import GetHistory, HistoryIs
 
 

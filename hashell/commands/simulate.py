@@ -15,12 +15,12 @@ from hashell.grammar.rules import moments
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.planning.assumptions import Assumptions
+from hashell.planning.whatif import Ended, parse_ended
 from hashell.session.session import Session
 from hashelld.model.number import is_number
 from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed
 from hashelld.policy.dates import parse_date
-from hashelld.policy.whatif import Ended, parse_ended
 
 
 def _moment_ms(text: str) -> int:

@@ -29,6 +29,7 @@ from hashell.planning.preview import active, until_idle
 from hashell.planning.reach import reach_of, told_failures
 from hashell.planning.wait import settle, settle_resources
 from hashell.session.session import Session
+from hashell.views.incident_text import span_text
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
@@ -38,7 +39,6 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
 from hashelld.model.resource import Group
 from hashelld.model.wording import capitalized, listed, shortened, stated
-from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 

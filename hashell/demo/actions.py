@@ -16,6 +16,7 @@ from hashell.editing.change import delete, set_property
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
 from hashell.language.lower import read_cib
 from hashell.outcomes import Message, Outcome, Table
+from hashell.planning import whatif
 from hashell.planning.readiness.voters import electorate_of
 from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
@@ -24,7 +25,6 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.cib.properties import FENCING, properties
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
-from hashelld.policy import whatif
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.client import StatusIs
 from hashelld.wire.log import Electorate

@@ -13,13 +13,13 @@ if TYPE_CHECKING:
     from collections.abc import Collection
 
     from hashell.outcomes.deep_check import DeepCheck
+    from hashell.outcomes.explanation import Explanation
     from hashell.outcomes.fencing import LastFenced, PowerAnswer
     from hashell.outcomes.objects import ObjectData
     from hashell.outcomes.obstacles import Obstacle
     from hashell.outcomes.readiness import Loss
     from hashell.outcomes.status import Instance, Leftover, NodeLine, OperationLine, TicketLine
     from hashelld.model.incident import Incident
-    from hashelld.policy.explanation import Explanation
     from hashelld.policy.graph import Blocked, Transition
     from hashelld.wire.client import StatusIs
     from hashelld.wire.said import Said

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from hashell.errors import NoSuch, Refused
+from hashell.planning import whatif
 from hashelld.cib.diagnostic import suggest
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive
-from hashelld.policy import whatif
 
 
 class Assumptions(msgspec.Struct, frozen=True, kw_only=True):

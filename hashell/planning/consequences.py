@@ -6,6 +6,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
+from hashell.planning import whatif
 from hashell.planning.engine import briefly
 from hashell.planning.forecasts import Forecast
 from hashell.session.draft import edited
@@ -19,7 +20,6 @@ from hashelld.model.history import OCF_ERR_GENERIC, FailureCount, NodeStatus, Op
 from hashelld.model.ids import without_number
 from hashelld.model.score import parse_score
 from hashelld.model.unplannable import Unplannable
-from hashelld.policy import whatif
 from hashelld.policy.plan import Planner
 from hashelld.policy.simulated_node import Notebook
 from hashelld.wire import client as wire

@@ -8,6 +8,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.planning import whatif
 from hashell.planning.consequences import finished
 from hashell.planning.preview import active, until_idle
 from hashell.planning.work import begun, failing_in, tried_in_vain, working
@@ -16,7 +17,6 @@ from hashelld.cib.relations import with_dependents
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import PROVEN_MS, FailureCount
 from hashelld.model.ids import NodeId, without_number
-from hashelld.policy import whatif
 from hashelld.policy.plan import Planner
 from hashelld.wire.client import StatusIs
 

@@ -50,7 +50,7 @@ def failed_starts(view: ClusterView, incidents: Sequence[Incident]) -> list[Fail
     if not last:
         return []
     from hashell.planning.failure_words import words_for
-    from hashelld.policy.incident_text import result_of
+    from hashell.views.incident_text import result_of
 
     for resource, node, at_ms in _signs_of_work(view, incidents):
         key = (without_number(resource), node)

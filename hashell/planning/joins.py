@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from hashell.planning.certainty import certain_instances
 from hashell.planning.engine import plan
 from hashell.session.goals import Goal, Want
 from hashelld.cib.resources import with_members
 from hashelld.cib.restarts import restarting
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.policy.certainty import certain_instances
 from hashelld.policy.plan import Planner
 from hashelld.policy.reasons.blocked import JOINING
 

@@ -20,7 +20,7 @@ from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
 
 if TYPE_CHECKING:
-    from hashelld.policy.prospects import Prospects
+    from hashell.planning.prospects import Prospects
 
 _NAMED_MAX: Final = 4
 _ANSWER: Final = "answer"

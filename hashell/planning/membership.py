@@ -6,11 +6,11 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
+from hashell.planning import whatif
 from hashell.planning.readiness.voters import electorate_of
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
-from hashelld.policy import whatif
 from hashelld.takeover.votes import is_quorum, is_shrinking
 from hashelld.wire.client import StatusIs
 

@@ -8,8 +8,10 @@ from functools import partial
 from msgspec.structs import replace
 
 from hashell.outcomes import Planned, Why
+from hashell.outcomes.explanation import Explanation
 from hashell.planning.changes import joined, planned
 from hashell.planning.engine import briefly, next_plan, plan
+from hashell.planning.explain import explain
 from hashell.planning.holds import holds_in
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
@@ -21,8 +23,6 @@ from hashelld.forecast.rounds import transitions_until_idle
 from hashelld.model.action import LEFT_RUNNING, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.active import observed
-from hashelld.policy.explain import explain
-from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import Planner

@@ -167,9 +167,9 @@ def waiting_for(view: ClusterView, tickets: Iterable[TicketLine]) -> Waiting:
     lacking = [one.ticket for one in tickets if one.resources and not one.is_usable]
     if not lacking:
         return Waiting()
+    from hashell.planning import whatif
     from hashell.planning.engine import briefly
     from hashell.planning.preview import active, until_idle
-    from hashelld.policy import whatif
 
     holding = view
     for name in lacking:

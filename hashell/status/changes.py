@@ -11,9 +11,9 @@ from hashell.outcomes import StatusReport
 from hashell.planning.activity import in_words
 from hashell.status.events import done_text, fenced, happened, is_change
 from hashell.views.events import Event
+from hashell.views.incident_text import grouped, merged, span_text
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE, FENCING, OUTAGE, Incident
-from hashelld.policy.incident_text import grouped, merged, span_text
 from hashelld.policy.reasons.blocked import is_waiting
 
 

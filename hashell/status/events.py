@@ -12,11 +12,11 @@ from msgspec.structs import replace
 
 from hashell.status.entries import author_of, ids_of, in_words, told
 from hashell.status.results import answer_of, answer_told, interval_of, interval_told
+from hashell.views import incident_text
 from hashell.views.events import Event
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILED, FAILURE, FENCING, Incident
-from hashelld.policy import incident_text
 from hashelld.policy.state.failures import failure_text
 from hashelld.wire.client import RESOURCE_LEVEL, Fenced, HistoryEntry, StatusIs
 

@@ -156,10 +156,10 @@ def _kept_for(session: Session) -> Kept | None:
 
 def _derive(status: StatusIs, view: ClusterView, *, has_cluster: bool) -> tuple[Derived, Situation, Unplannable | None]:
     """Read the histories. If the policy engine fails at that, the situation has only the nodes."""
-    from hashelld.policy.certainty import certain_instances_of
+    from hashell.planning.certainty import certain_instances_of
+    from hashell.planning.prospects import located
     from hashelld.policy.history.fail_counts import PAST_MS
     from hashelld.policy.history.report import instances_of
-    from hashelld.policy.prospects import located
 
     cib, failure = view.cib, None
     try:
@@ -315,7 +315,7 @@ def _states(
 
         situation = observed(view)
         return instances_of(situation), blocks_in(situation)
-    from hashelld.policy.certainty import certain_instances
+    from hashell.planning.certainty import certain_instances
 
     known = session.planner.observed(view, among) if among is not None and session.has_planned else None
     situation = known or observed(view)

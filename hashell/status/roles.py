@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.planning.promotions import clone_with_roles
+from hashell.planning.prospects import Prospects, located
 from hashell.planning.tickets import waiting_in
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances
@@ -12,7 +13,6 @@ from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.resources import members_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
-from hashelld.policy.prospects import Prospects, located
 
 
 def unmet_roles(session: Session) -> Iterator[str]:

@@ -12,6 +12,7 @@ import msgspec
 
 from hashell.outcomes import Incidents, Listing, Outcome, Simulated, Simulation, Table
 from hashell.outcomes.deep_check import DeepCheck
+from hashell.outcomes.explanation import Explanation
 from hashell.outcomes.fencing import LastFenced, PowerAnswer
 from hashell.outcomes.objects import ObjectData
 from hashell.outcomes.obstacles import Obstacle
@@ -22,7 +23,6 @@ from hashell.views.as_json import SCHEMA, SIMULATED
 from hashell.views.codes import CODES
 from hashell.views.events import Event
 from hashelld.model.incident import Incident
-from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.wire.client import StatusIs
 from hashelld.wire.said import Said

@@ -6,11 +6,11 @@ from collections.abc import Iterable
 from typing import Final
 
 from hashell.outcomes import Planned, Simulated, Simulation
+from hashell.views.action_text import phrase, verb_of
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.plan import NAMES_MAX, render_blocked, render_changes
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import Action, ActionKind
-from hashelld.policy.action_text import phrase, verb_of
 
 
 _SUMMED: Final = frozenset({"probe", "notify", "monitor", "cancel", "clear failures", "forget"})

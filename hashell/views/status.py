@@ -9,6 +9,7 @@ from typing import Final
 from hashell.outcomes import CRITICAL, StatusReport
 from hashell.outcomes.status import UNKNOWN, Instance, NodeLine, OperationLine, TicketLine
 from hashell.views.findings import render_findings
+from hashell.views.incident_text import span_text
 from hashell.views.layout import Cell, blocks, columns, height_of, one_line, paragraph, table_width, width_of
 from hashell.views.theme import Style, Theme
 from hashell.views.times import as_shown, local_time, since
@@ -18,7 +19,6 @@ from hashelld.model.controls import clean
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
 from hashelld.model.wording import counted
-from hashelld.policy.incident_text import span_text
 
 
 _GOOD_ROLES: Final = frozenset({"Started", "Promoted", "Unpromoted"})

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hashell.outcomes import RuleTested, Why
+from hashell.outcomes.explanation import Explanation, NodeScore, PartExplained
 from hashell.outcomes.obstacles import Obstacle
 from hashell.outcomes.status import TicketLine
 from hashell.views.findings import render_findings
@@ -13,7 +14,6 @@ from hashell.views.theme import Style, Theme
 from hashell.views.times import local_time
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import capitalized, listed
-from hashelld.policy.explanation import Explanation, NodeScore, PartExplained
 from hashelld.wire.said import Said
 
 

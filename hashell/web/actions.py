@@ -25,6 +25,7 @@ from hashell.grammar.scope import AgentSource
 from hashell.language.parse import KEYWORDS
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
+from hashell.planning import whatif
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.implied import implied_goals
 from hashell.planning.obstacles.words import in_message
@@ -41,7 +42,6 @@ from hashell.web.values import Question, Result
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
-from hashelld.policy import whatif
 from hashelld.wire import client as wire
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from hashell.planning.explain import explain
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.explain import explain
 from hashelld.policy.no_quorum import all_probes, as_without_dc, demote_everything, independent_of, stop_everything
 from tests.build import cluster
 

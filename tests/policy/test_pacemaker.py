@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.views.action_text import phrase
 from hashelld.cib.xml.status import read_view
 from hashelld.model.action import ActionKind
-from hashelld.policy.action_text import phrase
 from hashelld.policy.digests import all_digest
 from hashelld.policy.plan import plan
 

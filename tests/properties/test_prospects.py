@@ -6,11 +6,11 @@ import pytest
 from hypothesis import assume, given
 from msgspec.structs import replace
 
+from hashell.planning import whatif
+from hashell.planning.prospects import Prospects, located
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view
-from hashelld.policy import whatif
 from hashelld.policy.plan import Plan, plan
-from hashelld.policy.prospects import Prospects, located
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.stages import Stage
 from tests.properties.cib_xml import NOW_S, cib_xml

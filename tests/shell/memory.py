@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from hashell.client.port import AgentCall, Ended, Endpoint, Shadows
 from hashell.language.lower import read_cib
 from hashell.outcomes import Outcome
+from hashell.planning import whatif
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
@@ -28,7 +29,6 @@ from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
-from hashelld.policy import whatif
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.views.incident_text import lasted
 from hashelld.cib.edit import Delete, Put
 from hashelld.model.incident import (
     ASSUMED_OFF,
@@ -20,7 +21,6 @@ from hashelld.model.incident import (
     RESTARTED,
     STOPPED,
 )
-from hashelld.policy.incident_text import lasted
 from hashelld.wire.client import Cleanup
 from tests.build import configuration
 from tests.shell.status.findings.situations import seems_to_run_after_failed_stop

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.views import incident_text
 from hashelld.model.incident import OUTAGE
-from hashelld.policy import incident_text
 from tests.sim.scenarios.record_steps import told_by_all
 from tests.sim.scenarios.steps import leave, say, settled
 

@@ -17,7 +17,7 @@ In the daemon and the library that both programs share:
 - Refuse something in every commit, whatever way it came: `hashelld/cib/verify/admission.py`
 - Counts and lists in messages: `hashelld/model/wording.py`
 - Decide whether a change crosses a procedure: `hashelld/cib/crossing.py`
-- Write a duration: What was measured: `span_text` in `hashelld/policy/incident_text.py`. A setting, as it is typed:
+- Write a duration: What was measured: `span_text` in `hashell/views/incident_text.py`. A setting, as it is typed:
   `hashelld/model/duration.py`
 - Ask whether a missing node deserves a warning: `hashelld/core/clean_stops.py`
 - Name, make and find the constraints of move and ban: `hashelld/cib/moves.py`
@@ -39,7 +39,7 @@ In the daemon and the library that both programs share:
 - Read the name of a process: `program_name` in `hashelld/io/journal.py`
 - Remove or mark what a terminal must not get: `hashelld/model/controls.py`
 - Make a number of digits: `hashelld/model/number.py`
-- Count the outages of a group or a crash loop as one: `hashelld/policy/incident_text.py`
+- Count the outages of a group or a crash loop as one: `hashell/views/incident_text.py`
 
 In the shell:
 

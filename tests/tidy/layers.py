@@ -7,13 +7,6 @@ ONLY_FOR_THE_SHELL = (
     "hashelld.cib.rights.shortcuts",
     "hashelld.cib.xml.document",
     "hashelld.io.stored.copies",
-    "hashelld.policy.action_text",
-    "hashelld.policy.certainty",
-    "hashelld.policy.explain",
-    "hashelld.policy.explanation",
-    "hashelld.policy.incident_text",
-    "hashelld.policy.prospects",
-    "hashelld.policy.whatif",
 )
 """The parts of the daemon's library which it does not load: nothing needs them while no shell runs."""
 

@@ -27,7 +27,7 @@ PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.a
 BEHIND_CONDITIONS = {
     *("hashell.planning.failback.away", "hashell.planning.promotions", "hashell.planning.engine"),
     *("hashell.status.findings.readiness", "hashell.status.findings.risks"),
-    *("hashelld.policy.placing.assign", "hashelld.policy.plan", "hashelld.policy.whatif"),
+    *("hashelld.policy.placing.assign", "hashelld.policy.plan", "hashell.planning.whatif"),
 }
 """Modules that a finding loads only when its cheap condition holds."""
 SERVICE = """

@@ -6,9 +6,9 @@ import time
 from typing import Final
 
 from hashell.client.pacemaker import cli
+from hashell.views.incident_text import span_text
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
-from hashelld.policy.incident_text import span_text
 from hashelld.wire import client as wire
 
 

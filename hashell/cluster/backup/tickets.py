@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from hashell.cluster.reconfigure.watch import interruptions
 from hashell.editing.setting import unset_property
+from hashell.planning import whatif
 from hashell.planning.tickets import ticket_lines
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.wording import listed
-from hashelld.policy import whatif
 
 
 def lacking_grants(session: Session) -> str:

@@ -16,6 +16,7 @@ from hashell.configuration.agents import made_of
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
+from hashell.planning import whatif
 from hashell.planning.disturbance import disturbing, keeps_failing
 from hashell.planning.wait import settle_stage
 from hashell.session.retry import Clock
@@ -29,7 +30,6 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, value_of
-from hashelld.policy import whatif
 from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, StatusIs
 
 

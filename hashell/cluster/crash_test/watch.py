@@ -14,7 +14,7 @@ from hashell.planning.wait import settle_stage
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.running import Stage
 from hashell.session.session import Session
-from hashelld.policy.incident_text import span_text
+from hashell.views.incident_text import span_text
 from hashelld.wire.client import StatusIs
 
 

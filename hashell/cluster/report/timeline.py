@@ -13,11 +13,11 @@ from hashell.cluster.report.journal import Journal, utc
 from hashell.cluster.report.moments import BOOT, CHANGE, COMMAND, Moment, moments_of, without_numbers
 from hashell.status.entries import author_of, in_words
 from hashell.status.events import OPERATION, events, logged
+from hashell.views.incident_text import by_service, told
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FENCING, LOST, Incident
 from hashelld.model.secrecy.known import Known
 from hashelld.model.wording import listed, times
-from hashelld.policy.incident_text import by_service, told
 from hashelld.wire.client import HistoryEntry, HistoryIs, StatusIs
 
 

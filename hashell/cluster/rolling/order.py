@@ -10,13 +10,13 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.record import RollingRecord, Stage
 from hashell.cluster.rolling.snapshot import STANDBY, Obstacle, RollingSnapshot, has_lasting_standby
 from hashell.outcomes import Change
+from hashell.planning import whatif
 from hashell.planning.disturbance import unproven
 from hashell.planning.readiness.recovery import scored_by_agents
 from hashelld.cib.resources import copies_of
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId
 from hashelld.model.score import PROMOTION_SCORE
-from hashelld.policy import whatif
 from hashelld.policy.settings import truth
 
 

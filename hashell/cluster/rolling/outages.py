@@ -18,12 +18,12 @@ from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.planning.failback.failovers import Past
 from hashell.planning.interruptions import first_down, last_up, span_of
 from hashell.planning.stale_copies import blocked_writes
+from hashell.views.incident_text import grouped
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_promotable, outermost_of
 from hashelld.model.history import ActionResult, Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import MOVED, OUTAGE, Incident
-from hashelld.policy.incident_text import grouped
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True):

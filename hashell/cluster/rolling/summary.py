@@ -10,9 +10,9 @@ from hashell.cluster.rolling.outages import Outage
 from hashell.cluster.rolling.record import RollingRecord, Stage
 from hashell.outcomes import Message
 from hashell.status.findings.facts import some
+from hashell.views.incident_text import span_text
 from hashell.views.times import local_time
 from hashelld.model.wording import listed, stated, times
-from hashelld.policy.incident_text import span_text
 
 
 BY_INCIDENTS: Final = "incidents"

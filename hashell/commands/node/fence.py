@@ -10,8 +10,8 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
 from hashell.session.session import Session
+from hashell.views.incident_text import span_text
 from hashell.views.times import local_time
-from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import Done, FenceNode
 
 

@@ -12,11 +12,11 @@ from hashell.grammar.kinds import Kind, NodeRef, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome, Table
+from hashell.planning import whatif
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy import whatif
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.owners import Unclear
 from hashelld.takeover.pills import pill_devices

@@ -16,6 +16,7 @@ from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
+from hashell.views.incident_text import span_text
 from hashelld.cib.resources import members_of
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
@@ -24,7 +25,6 @@ from hashelld.model.resource import (
 )
 from hashelld.model.score import format_score
 from hashelld.model.wording import listed, stated
-from hashelld.policy.incident_text import span_text
 
 
 OnlyNodes = Annotated[bool, flag("print only the names of the nodes")]
@@ -142,7 +142,7 @@ def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
 
     `resource why` explains how a score is made up.
     """
-    from hashelld.policy.explain import explain
+    from hashell.planning.explain import explain
 
     view = session.view()
     names = resources or tuple(r.id for r in session.cib().resources if not isinstance(r, Template))

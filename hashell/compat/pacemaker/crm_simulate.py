@@ -12,6 +12,7 @@ from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.documents import document_of
 from hashell.compat.pacemaker.output import write_output
 from hashell.compat.run import Answer
+from hashell.planning import whatif
 from hashell.planning.changes import changes_of, steps_of
 from hashell.planning.engine import briefly, whole_plan
 from hashell.planning.preview import active, until_idle
@@ -28,7 +29,6 @@ from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.tree import text_of
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import without_number
-from hashelld.policy import whatif
 from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Plan

@@ -13,7 +13,9 @@ from typing import Final
 import msgspec
 
 from hashell.outcomes.obstacles import Obstacle
+from hashell.planning import whatif
 from hashell.planning.consequences import changed
+from hashell.planning.explain import explain
 from hashell.planning.obstacles.state import State
 from hashell.planning.obstacles.suspects import NO_QUORUM, RULE, Suspect, suspects_of
 from hashell.planning.preview import until_idle
@@ -24,9 +26,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Primitive
 from hashelld.model.score import PROMOTION_SCORE
-from hashelld.policy import whatif
 from hashelld.policy.active import observed
-from hashelld.policy.explain import explain
 from hashelld.policy.plan import Planner
 from hashelld.wire.client import SetAttribute, StatusIs
 

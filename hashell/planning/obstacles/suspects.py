@@ -14,6 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.obstacles import Obstacle
+from hashell.planning import whatif
 from hashell.planning.consequences import changed
 from hashell.planning.holds import holds_in, release_edits
 from hashell.planning.obstacles.state import State
@@ -35,7 +36,6 @@ from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, Resource, value_of, with_value
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.model.wording import listed
-from hashelld.policy import whatif
 from hashelld.policy.state.stages import STAGES, Stage
 from hashelld.wire.client import Cleanup, FenceNode, Request, SetAttribute, SetTicket
 

@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.readiness import QUORUM_DISK, Loss, LossKind, Survival, Wait
+from hashell.planning import whatif
 from hashell.planning.readiness.links import Links
 from hashell.planning.readiness.takeover import Cluster, Takeover
 from hashelld.cib.properties import NoQuorum, properties
@@ -15,7 +16,6 @@ from hashelld.cib.relations import resources_in
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed, stated
-from hashelld.policy import whatif
 from hashelld.takeover.coverage import Means
 from hashelld.takeover.devices import configured_devices
 

@@ -11,6 +11,7 @@ from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
 from hashell.planning.failed_starts import FailedStart, failed_starts, losses_needing
 from hashell.planning.holds import holds_in, new_holds
+from hashell.planning.prospects import Prospects, located
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.lost_devices import lost_with_nodes
 from hashell.planning.readiness.networks import with_networks
@@ -27,7 +28,6 @@ from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.primaries import before_promotion
-from hashelld.policy.prospects import Prospects, located
 from hashelld.takeover.unfenced import failing
 from hashelld.takeover.unpromised import held_takeover
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs

@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.readiness import Fate, FateKind, Wait
+from hashell.planning import whatif
 from hashell.planning.heard import heard_nodes
 from hashell.planning.lacks import Lacks, Missing, with_unanswered
 from hashell.planning.readiness.causes import Causes
@@ -32,7 +33,6 @@ from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import listed, stated
-from hashelld.policy import whatif
 from hashelld.policy.no_quorum import demote_everything, stop_everything
 from hashelld.policy.pending import unfinished_migrations
 from hashelld.policy.simulate import carry_out

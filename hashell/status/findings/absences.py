@@ -14,10 +14,10 @@ from hashell.status.findings.failing import failure_words
 from hashell.status.findings.fencing import failed_fencings, is_watchdog_refused
 from hashell.status.findings.nodes import lasting_loss, may_confirm, takeover_wait, unclean_state
 from hashell.status.findings.past import what_failed
+from hashell.views.incident_text import result_of
 from hashell.views.times import since_briefly
 from hashelld.model.incident import FENCED
 from hashelld.model.wording import by_count
-from hashelld.policy.incident_text import result_of
 from hashelld.wire.client import Fenced
 from hashelld.wire.work import awaiting_reset
 

@@ -12,10 +12,10 @@ from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, trouble_of
 from hashell.status.findings.failing import Failing, summary_of
 from hashell.status.findings.past import CRASHES_TO_WARN, verb_of
+from hashell.views.incident_text import result_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import Incident
 from hashelld.model.wording import times
-from hashelld.policy.incident_text import result_of
 
 
 _TOGETHER_MS: Final = 5_000

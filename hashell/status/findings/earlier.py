@@ -15,12 +15,12 @@ from hashell.status.findings.failing import failure_words
 from hashell.status.findings.fencing import failed_fencings
 from hashell.status.findings.past import is_open_to_acknowledge, service_of, what_failed
 from hashell.views.fitting import cut_inside
+from hashell.views.incident_text import by_service, result_of, span_text
 from hashell.views.theme import Theme
 from hashell.views.times import at_briefly
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, Incident
 from hashelld.model.wording import counted, listed, times
-from hashelld.policy.incident_text import by_service, result_of, span_text
 
 
 _MINUTE_MS: Final = 60_000

@@ -29,7 +29,7 @@ from hashelld.wire.work import read_blocked
 
 if TYPE_CHECKING:
     from hashell.planning.lacks import Lacks
-    from hashelld.policy.prospects import Limit, Prospects
+    from hashell.planning.prospects import Limit, Prospects
     from hashelld.policy.state.resting import Resting
     from hashelld.policy.state.situation import Situation
 
@@ -117,7 +117,7 @@ class Facts:
     def _located(self) -> tuple[Situation, dict[str, Resting]]:
         """What is at home is read at once, because `prospects` changes the scores."""
         from hashell.planning.failback.at_home import surely_at_home
-        from hashelld.policy.prospects import located
+        from hashell.planning.prospects import located
 
         situation = self._situation or bounded(lambda: located(self.view))
         return situation, surely_at_home(situation)
@@ -218,7 +218,7 @@ class Facts:
     @cached_property
     def prospects(self) -> Prospects:
         """Where each resource may run, by the scores of the policy engine."""
-        from hashelld.policy.prospects import Prospects
+        from hashell.planning.prospects import Prospects
 
         return Prospects(self._located[0])
 

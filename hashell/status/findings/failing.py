@@ -12,13 +12,13 @@ from hashell.planning.failures import failures_of
 from hashell.planning.lacks import Missing
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.resources import while_blocked
+from hashell.views.incident_text import result_of
 from hashell.views.times import local_time, since_briefly
 from hashelld.cib.resources import fencing_devices, outermost_of
 from hashelld.model.history import PROVEN_MS, ActionResult
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
 from hashelld.model.wording import capitalized, times
-from hashelld.policy.incident_text import result_of
 
 
 _VERBS: Final = {

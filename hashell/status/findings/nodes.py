@@ -10,11 +10,11 @@ from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.outcomes.status import NodeLine
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.fencing import failed_fencings
+from hashell.views.incident_text import span_text
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import ASSUMED_OFF, LOST, Incident
 from hashelld.model.wording import by_count, stated
-from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import LinkStatus, told_outside
 from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 

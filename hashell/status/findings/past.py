@@ -6,13 +6,13 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
+from hashell.views.incident_text import grouped
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, fencing_devices
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, IGNORED, LOST, MOVED, OUTAGE, Incident
 from hashelld.model.wording import counted, listed
-from hashelld.policy.incident_text import grouped
 from hashelld.wire.client import StatusIs
 
 

@@ -7,17 +7,17 @@ from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, absence_of, once_for_a_state, rest_of, some, trouble_of
+from hashell.views.incident_text import failure_on
 from hashell.views.times import local_time
 from hashelld.cib.resources import promotable_primitives
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 from hashelld.model.wording import by_count
-from hashelld.policy.incident_text import failure_on
 
 
 if TYPE_CHECKING:
-    from hashelld.policy.prospects import Prospects, Stranded
+    from hashell.planning.prospects import Prospects, Stranded
 
 
 TRIED_MAX: Final = 300
@@ -81,8 +81,8 @@ def _prospects(facts: Facts) -> Prospects:
     """Those after the loss of a node, when agents give the scores that they keep for an election."""
     if not facts.cib.derived(promotable_primitives):
         return facts.prospects
+    from hashell.planning.prospects import Prospects, located
     from hashell.planning.stale_copies import with_unjudged_promotable
-    from hashelld.policy.prospects import Prospects, located
 
     view = with_unjudged_promotable(facts.view)
     return facts.prospects if view is facts.view else Prospects(located(view))

@@ -11,6 +11,7 @@ from hashell.outcomes import CRITICAL, WARNING, CheckState, Finding
 from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, service_of
+from hashell.views.incident_text import cause_of, failure_on, lasted
 from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
@@ -26,7 +27,6 @@ from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY, PROMOTION_SCORE
 from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import by_count, listed, times
-from hashelld.policy.incident_text import cause_of, failure_on, lasted
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED, read_blocked, read_fencing
 
 

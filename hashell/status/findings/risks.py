@@ -10,6 +10,7 @@ from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.planning.readiness.voters import electorate_of
 from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.status.findings.fencing import counts_on_watchdogs
+from hashell.views.incident_text import span_text
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.config.timers import OFFERED_TIMERS
@@ -17,7 +18,6 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import by_count, times
-from hashelld.policy.incident_text import span_text
 from hashelld.takeover.votes import NOBODY, Decision, arbiter_of, judge, needed, votes_of
 from hashelld.wire.client import StatusIs
 from hashelld.wire.drops import DROPS, ROUTINE

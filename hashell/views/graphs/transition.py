@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.views.action_text import phrase
 from hashell.views.graphs.drawing import Drawing, Line, Spot
 from hashelld.model.action import Action, ActionKind
-from hashelld.policy.action_text import phrase
 from hashelld.policy.graph import Transition
 
 

@@ -7,6 +7,7 @@ from typing import Final
 from hashell.commands.cluster.quorum import quorum_rows
 from hashell.session.session import Session
 from hashell.status.overview import report
+from hashell.views.incident_text import lasted, span_text
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import Query, grid, moment, node_link, section, state, view_of
@@ -16,7 +17,6 @@ from hashell.web.pages.record import fencings
 from hashell.web.values import Page, Viewer
 from hashelld.cib.properties import properties
 from hashelld.model.incident import FAILED, Incident
-from hashelld.policy.incident_text import lasted, span_text
 
 
 _OLD_MS: Final = 90 * 86_400_000

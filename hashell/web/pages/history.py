@@ -8,6 +8,7 @@ from typing import Final
 
 from hashell.session.session import Session
 from hashell.views.events import Event
+from hashell.views.incident_text import by_service
 from hashell.views.times import DAY, TIME_OF_DAY, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashell.web.pages.outages import chart, weeks
@@ -15,7 +16,6 @@ from hashell.web.pages.parts import Query, event_item, moment, section, view_of
 from hashell.web.pages.record import known_events, record
 from hashell.web.values import Page, Viewer
 from hashelld.model.incident import OUTAGE, Incident
-from hashelld.policy.incident_text import by_service
 from hashelld.wire.client import HistoryIs
 
 

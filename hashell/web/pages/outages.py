@@ -6,11 +6,11 @@ import time
 from collections.abc import Iterable
 from typing import Final
 
+from hashell.views.incident_text import span_text, told
 from hashell.views.times import DAY
 from hashell.web.pages.markup import Html, tag
 from hashell.web.pages.parts import grid, moment, resource_link
 from hashelld.model.incident import Incident
-from hashelld.policy.incident_text import span_text, told
 
 
 _WIDTH: Final = 1000

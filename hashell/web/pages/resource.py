@@ -10,6 +10,7 @@ from hashell.outcomes import StatusReport, Table
 from hashell.outcomes.status import Instance, OperationLine
 from hashell.session.session import Session
 from hashell.status.overview import report
+from hashell.views.incident_text import span_text
 from hashell.views.theme import Style
 from hashell.web.forms.addresses import CONSTRAINTS, address_of
 from hashell.web.pages.buttons import button, buttons
@@ -37,7 +38,6 @@ from hashelld.cib.moves import moves_of
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Group, Primitive, Resource, Template, value_of
-from hashelld.policy.incident_text import span_text
 
 
 def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) -> Page:

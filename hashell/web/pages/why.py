@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from hashell.configuration.objects import resource_of
 from hashell.outcomes import Why
+from hashell.outcomes.explanation import Contribution, Explanation, NodeScore
 from hashell.planning.hindrances import with_hindrances
 from hashell.planning.preview import explain_placement
 from hashell.planning.tickets import tickets_of
@@ -22,7 +23,6 @@ from hashelld.cib.document import Cib
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import capitalized
-from hashelld.policy.explanation import Contribution, Explanation, NodeScore
 from hashelld.wire.said import Said
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.planning.certainty import certain_instances
 from hashelld.cib.document import Cib
 from hashelld.cib.migratable import migratable
 from hashelld.cib.view import ClusterView, NodeView
@@ -13,7 +14,6 @@ from hashelld.core.dc.orders import Ordered, Orders
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NO_INCARNATION, NodeId, ResourceId
-from hashelld.policy.certainty import certain_instances
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.expand import expand

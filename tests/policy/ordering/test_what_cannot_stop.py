@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.policy.explain import explain
+from hashell.planning.explain import explain
 from hashelld.policy.plan import plan
 from tests.build import cluster
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.views.action_text import phrase
 from hashelld.cib.view import ClusterView, Stack
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
 from hashelld.model.regex.matching import TooManySteps
-from hashelld.policy.action_text import phrase
 from hashelld.policy.plan import plan
 from tests.build import NOW_MS, cluster
 from tests.properties.pacemaker import ask

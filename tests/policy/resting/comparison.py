@@ -20,12 +20,12 @@ from msgspec.structs import replace
 from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past
+from hashell.planning.prospects import located
+from hashell.planning.whatif import moment
 from hashelld.cib.view import ClusterView
 from hashelld.policy.active import active_in, whereabouts
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Made, Planner, holds_for, make_plan
-from hashelld.policy.prospects import located
-from hashelld.policy.whatif import moment
 from tests.policy.resting.walks import Walk
 
 

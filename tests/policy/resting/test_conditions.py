@@ -8,9 +8,9 @@ from dataclasses import dataclass
 import pytest
 from msgspec.structs import replace
 
+from hashell.planning import whatif
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
-from hashelld.policy import whatif
 from hashelld.policy.plan import make_plan, plan
 from hashelld.policy.simulate import carry_out
 from tests.build import cluster

@@ -7,11 +7,11 @@ from random import Random
 
 from msgspec.structs import replace
 
+from hashell.planning import whatif
 from hashelld.cib.view import ClusterView, Expected, NodeView, Stack
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
-from hashelld.policy import whatif
 from hashelld.policy.graph import Transition
 from hashelld.policy.simulate import carry_out
 from tests.policy.resting.configuration import NODES, SERVICES, START_MS, Configuration

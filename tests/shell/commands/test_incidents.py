@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from hashell.errors import Refused
 from hashell.outcomes import Incidents, StatusReport, Table
 from hashell.views.as_json import to_json
+from hashell.views.incident_text import span_text, told
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.model.ids import NodeId
@@ -29,7 +30,6 @@ from hashelld.model.incident import (
     WRONG_KEY,
     Incident,
 )
-from hashelld.policy.incident_text import span_text, told
 from tests.shell.memory import NOON_MS, Shell
 
 

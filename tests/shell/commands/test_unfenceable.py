@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from hashell.outcomes import Message, Planned, Simulation
+from hashell.planning import whatif
 from hashell.session.session import Session
 from hashell.views.as_json import to_json
 from hashelld.model.ids import NodeId
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
-from hashelld.policy import whatif
 from tests.shell.memory import WEB, Shell, TestAgents
 
 

@@ -9,7 +9,7 @@ import pytest
 from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past
-from hashelld.policy.prospects import located
+from hashell.planning.prospects import located
 from tests.build import cluster
 
 

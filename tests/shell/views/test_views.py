@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.outcomes import Listing, Message, Simulated, Simulation, Table, Why
+from hashell.outcomes.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashell.outcomes.status import Instance, NodeLine, OperationLine, TicketLine
 from hashell.planning.changes import planned
 from hashell.views.as_json import SCHEMA, plain, to_json
@@ -18,7 +19,6 @@ from hashell.views.render import render, show
 from hashell.views.theme import Theme
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.controls import clean
-from hashelld.policy.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashelld.policy.graph import Blocked, Transition
 from tests.shell.views.scene import TROUBLE
 

@@ -7,11 +7,11 @@ from typing import Final
 import pytest
 
 from hashell.outcomes import StatusReport
+from hashell.views.incident_text import by_service
 from hashell.views.times import since_briefly
 from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import OUTAGE, Incident
-from hashelld.policy.incident_text import by_service
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import CHANGES, REST_MS, WATCHED, Trial, outcomes, services, web
 from tests.sim.scenarios.steps import say, status_of

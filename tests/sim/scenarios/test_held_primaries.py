@@ -7,8 +7,8 @@ import pytest
 from hashell.errors import Refused
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.run import run_line
+from hashell.views.incident_text import lasted, told
 from hashelld.model.incident import DOUBLE, Incident
-from hashelld.policy.incident_text import lasted, told
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.hold_steps import MONITORS, Database, after_failover
 from tests.sim.scenarios.role_steps import say

@@ -13,11 +13,11 @@ from hashell.compat.crmsh.lines import run as run_crm
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.errors import Refused
+from hashell.planning import whatif
 from hashell.session.options import Options
 from hashell.web import actions
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy import whatif
 from tests.shell.configuration.gate.steps import foreseen, prepared
 from tests.shell.memory import WEB, Shell, TestAgents
 

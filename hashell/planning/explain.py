@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from hashell.outcomes.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, Score
-from hashelld.policy.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashelld.policy.placing.clone_pairs import home_of
 from hashelld.policy.placing.location_scores import threshold_text
 from hashelld.policy.plan import Plan

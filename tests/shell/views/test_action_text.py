@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.views.action_text import phrase, verb_of
 from hashelld.model.action import Action, ActionKind
-from hashelld.policy.action_text import phrase, verb_of
 
 
 RESOURCE = ActionKind.RESOURCE

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.planning import whatif
+from hashell.planning.whatif import Ended, parse_ended
 from hashelld.model.score import INFINITY
-from hashelld.policy import whatif
 from hashelld.policy.plan import plan
-from hashelld.policy.whatif import Ended, parse_ended
 from tests.build import NOW_MS, cluster
 
 

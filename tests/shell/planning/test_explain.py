@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.planning.explain import Explanation, explain
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY
-from hashelld.policy.explain import Explanation, explain
 from tests.build import cluster
 
 
