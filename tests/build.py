@@ -24,12 +24,12 @@ from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState, Unmanaged
 from hashelld.core.fencing.failed_stops import FENCINGS_TOLERATED
+from hashelld.model.agents.unasked import MARKS, UNPROBED
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent, Group
 from hashelld.model.score import parse_score
-from hashelld.model.unasked import MARKS, UNPROBED
 from hashelld.policy.digests import all_digest, covered, restart_digest
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item

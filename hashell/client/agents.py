@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+import hashelld
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
@@ -28,15 +29,14 @@ from hashelld.agents.ocf import as_variables, home_of
 from hashelld.config.plugins import external_dir
 from hashelld.config.programs import base_variables
 from hashelld.config.reading import content_of
-from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.device import USELESS_PLUGINS, told_to_device
+from hashelld.model.agents.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
+from hashelld.model.agents.units import UNIT_SUFFIXES, is_listed, short_name, unit_name
 from hashelld.model.checksum import checksum
-from hashelld.model.device import USELESS_PLUGINS, told_to_device
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
 from hashelld.model.names import FILE
 from hashelld.model.resource import Agent
-from hashelld.model.units import UNIT_SUFFIXES, is_listed, short_name, unit_name
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -72,7 +72,7 @@ _CHECK_TIMEOUT_MS: Final = 60_000
 _NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", "fence_tool"})
 """Tools of cman that are named like fencing agents."""
 _CACHE_FORMAT: Final = "4"
-_OWN_FOLDER: Final = Path(shared.__file__).parents[1] / "agents" / "ocf"
+_OWN_FOLDER: Final = Path(hashelld.__file__).parent / "agents" / "ocf"
 _AROUND: Final = SurroundingsByHand()
 
 

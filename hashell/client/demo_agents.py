@@ -8,9 +8,9 @@ from typing import Final
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.unsupported import obstacles
+from hashelld.model.addresses.floating import ADDRESS
 from hashelld.model.administration import Alert
-from hashelld.model.floating import ADDRESS
-from hashelld.model.metadata import Metadata, Parameter
+from hashelld.model.agents.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, Primitive
 
 

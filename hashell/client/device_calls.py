@@ -14,7 +14,7 @@ from hashelld.agents import fence
 from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
 from hashelld.agents.outlet import plug_of
 from hashelld.config import plugins
-from hashelld.model.device import SBD_PLUGIN
+from hashelld.model.agents.device import SBD_PLUGIN
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Agent
 

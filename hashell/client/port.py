@@ -12,7 +12,7 @@ from hashelld.cib.document import Cib
 from hashelld.model.action import Action
 from hashelld.model.ids import Version
 from hashelld.model.resource import Agent
-from hashelld.model.secret import Parameters
+from hashelld.model.secrecy.references import Parameters
 from hashelld.wire.client import Answer, Changed, Request
 
 

@@ -16,7 +16,7 @@ from hashell.client.processes import kill, processes_of
 from hashell.client.secret_files import keep_secret, read_secret, secret_flaw
 from hashelld.agents.classes import interpret
 from hashelld.model.resource import Agent
-from hashelld.model.secret import SecretRefused, told
+from hashelld.model.secrecy.references import SecretRefused, told
 
 
 RESOLVE_S: Final = 1.0

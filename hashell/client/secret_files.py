@@ -9,7 +9,15 @@ from typing import Final
 
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.files import NotWritten, Writing, make_folder, text_flaw, usual_umask, write_file
-from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
+from hashelld.model.secrecy.references import (
+    SECRET_BYTES_MAX,
+    SECRETS_DIR,
+    SecretRefused,
+    flaw,
+    path_of,
+    secret_in,
+    value_in,
+)
 from hashelld.model.text import TOML
 
 

@@ -6,7 +6,7 @@ import socket
 import threading
 from typing import Final
 
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 LIMIT_S: Final = 3.0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.errors import Usage
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import is_node_name
 
 

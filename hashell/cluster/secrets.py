@@ -24,7 +24,7 @@ from hashell.files import make_folder, names_in_folder
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, fencing_devices, template_of
 from hashelld.model.resource import Primitive
-from hashelld.model.secret import SECRETS_DIR, SecretRefused, path_of
+from hashelld.model.secrecy.references import SECRETS_DIR, SecretRefused, path_of
 from hashelld.model.wording import by_count, listed
 
 

@@ -18,8 +18,8 @@ from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.diagnostic import suggest
-from hashelld.model.abilities import abilities_of, is_board
-from hashelld.model.metadata import Metadata, Parameter, how_to_ask
+from hashelld.model.agents.abilities import abilities_of, is_board
+from hashelld.model.agents.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.resource import Agent
 from hashelld.model.wording import counted
 

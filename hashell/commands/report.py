@@ -20,9 +20,9 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
+from hashelld.model.secrecy.references import referred
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
-from hashelld.model.secret import referred
 from hashelld.model.wording import listed
 from hashelld.wire.client import GetHistory, GetLog, HistoryIs, LogIs
 

@@ -16,9 +16,9 @@ from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, members_of
-from hashelld.model.metadata import Metadata, advised_timeouts
+from hashelld.model.agents.metadata import Metadata, advised_timeouts
+from hashelld.model.agents.units import is_listed
 from hashelld.model.resource import Agent, Primitive, Template
-from hashelld.model.units import is_listed
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.state.operations import implicit_operation

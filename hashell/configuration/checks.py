@@ -30,11 +30,11 @@ from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.contradictions import with_old_contradictions
 from hashelld.cib.verify.orders import closing_old_loops
 from hashelld.io.plans.effort import bounded
-from hashelld.model.abilities import abilities_of
+from hashelld.model.agents.abilities import abilities_of
+from hashelld.model.agents.units import may_be_unit
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
-from hashelld.model.units import may_be_unit
 from hashelld.model.unplannable import Unplannable
 from hashelld.takeover.coverage import coverage_warnings
 from hashelld.takeover.devices import configured_devices

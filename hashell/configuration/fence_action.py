@@ -9,7 +9,7 @@ from hashelld.agents.fence import can_do, does_fence
 from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import FENCING_ACTION, is_set, properties
-from hashelld.model.abilities import abilities_of
+from hashelld.model.agents.abilities import abilities_of
 from hashelld.takeover.devices import configured_devices, protecting
 
 

@@ -16,7 +16,7 @@ from hashelld.agents.outlet import listed_in
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices
-from hashelld.model.abilities import abilities_of
+from hashelld.model.agents.abilities import abilities_of
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
 from hashelld.takeover.hosts import named_hosts

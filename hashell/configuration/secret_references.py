@@ -10,9 +10,9 @@ from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib, Object
 from hashelld.model.administration import Alert
 from hashelld.model.resource import AttributeSet, Primitive, Resource, Template, pairs_of
+from hashelld.model.secrecy.references import SecretRefused, path_of, referred
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
-from hashelld.model.secret import SecretRefused, path_of, referred
 
 
 class Reference(msgspec.Struct, frozen=True):

@@ -23,7 +23,7 @@ from hashell.migration.timers import timers_line
 from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
 

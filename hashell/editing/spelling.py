@@ -16,7 +16,7 @@ from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 
 
 if TYPE_CHECKING:
-    from hashelld.model.metadata import Metadata
+    from hashelld.model.agents.metadata import Metadata
 
 
 OF_ALL_DEVICES = "pcmk_"

@@ -12,7 +12,7 @@ from hashelld.wire.client import CibIs, HistoryEntry, StatusIs
 
 if TYPE_CHECKING:
     # This module imports an XML parser, which most commands do not need.
-    from hashelld.model.metadata import Metadata
+    from hashelld.model.agents.metadata import Metadata
 
 
 class AgentSource(Protocol):

@@ -17,9 +17,9 @@ from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, OfNode, Past, S
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
-from hashelld.model.abilities import ASSUMED, abilities_of, is_board
-from hashelld.model.device import FENCING_DEVICE
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
+from hashelld.model.agents.abilities import ASSUMED, abilities_of, is_board
+from hashelld.model.agents.device import FENCING_DEVICE
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.option import Option, OptionKind
 from hashelld.model.options import META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES, OPERATION_NAMES
 from hashelld.model.resource import AttributeSet, Primitive, Template, pairs_of

@@ -11,7 +11,7 @@ from hashell.migration.corosync_rings import MEMBER, RINGS, paths_of
 from hashell.migration.corosync_syntax import Section, parse
 from hashell.migration.membership import Membership, Peer, keep_pause, keep_port
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 CIB: Final = (

@@ -8,7 +8,7 @@ from typing import Final
 from hashell.migration.account import Account
 from hashell.migration.corosync_syntax import Section
 from hashell.migration.membership import PINGS, Membership, Peer, pinged_by, settle_votes
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.number import is_number
 
 

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.cluster.networks import Ip, Network
 from hashell.migration.corosync_syntax import Section
 from hashell.migration.links.paths import OldPath, Written, usual_network
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 RINGS: Final = tuple(f"ring{ring}_addr" for ring in range(8))

@@ -13,7 +13,7 @@ from hashell.migration.result_checks import DOES_NOT_RUN, check_result
 from hashell.migration.timers import timers_line
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.wording import shortened
 
 

@@ -14,7 +14,7 @@ from hashell.migration.account import Account, Entry
 from hashell.migration.links.paths import Known, OldPath
 from hashell.migration.links.settle import Settled, settle
 from hashell.migration.timers import tolerating
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.duration import format_duration
 from hashelld.model.number import is_number
 

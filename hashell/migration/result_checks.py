@@ -13,7 +13,7 @@ from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import outermost_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
 

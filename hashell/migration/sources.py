@@ -30,7 +30,7 @@ from hashell.migration.membership import Membership, add_remotes, complete, toml
 from hashell.migration.node_files import HERE, NodeFiles
 from hashell.migration.sbd import read_beside
 from hashelld.agents.lsb import INIT_DIR
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 from hashelld.model.text import LINES, XML, Form
 
 

@@ -12,6 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.constraint import Location
 from hashelld.model.history import (
     OCF_OK,
@@ -21,7 +22,6 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.history.read_all import observe

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Change, Planned
 from hashelld.forecast.course import Placement
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.history import STARTS
 from hashelld.policy.graph import Transition
 

@@ -14,9 +14,9 @@ from hashell.session.retry import NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
+from hashelld.model.agents.units import may_be_unit
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.units import may_be_unit
 from hashelld.model.wording import listed
 
 

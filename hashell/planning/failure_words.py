@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from hashelld.agents.systemd_results import EXITED
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
+from hashelld.model.agents.telling_line import BETWEEN, is_routine, telling_line, without_stamps
+from hashelld.model.agents.units import may_be_unit
 from hashelld.model.history import LAST_WORDS, ActionResult, OpStatus
 from hashelld.model.ids import without_number
-from hashelld.model.telling_line import BETWEEN, is_routine, telling_line, without_stamps
-from hashelld.model.units import may_be_unit
 from hashelld.policy.state.failures import cause_text
 
 

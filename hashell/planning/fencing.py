@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashell.errors import Failed, TimedOut
 from hashell.session.retry import EventClock, NotYet, wait_until
 from hashell.session.session import Session
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.takeover.coverage import Coverage

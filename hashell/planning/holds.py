@@ -11,7 +11,7 @@ from hashelld.cib.edit import Edit
 from hashelld.cib.holds import LOST, marks_of, primitives_with, with_marks, without_scores
 from hashelld.cib.moves import placed_as
 from hashelld.cib.resources import effective_agent
-from hashelld.model.databases import POSTGRESQL
+from hashelld.model.agents.databases import POSTGRESQL
 from hashelld.model.ids import NodeId
 
 

@@ -10,10 +10,10 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, STARTS, OpStatus
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.secret import SECRETS_DIR
-from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
+from hashelld.model.secrecy.references import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
 from hashelld.wire.client import StatusIs
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack

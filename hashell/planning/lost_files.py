@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from hashell.planning.lacks import Missing
 from hashell.session.intent import Intent
 from hashelld.cib.view import ClusterView
+from hashelld.model.agents.unasked import UNANSWERED, is_lost_file
 from hashelld.model.history import NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.unasked import UNANSWERED, is_lost_file
 from hashelld.wire.client import StatusIs
 from hashelld.wire.self_check import AGENT, SECRET, Lack
 

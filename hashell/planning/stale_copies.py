@@ -27,8 +27,8 @@ from hashelld.cib.resources import (
     sync_standbys_of,
 )
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.model.agents.databases import DRBD, GALERA, LAGGING_SCORE, PAF, PGSQL, REDIS
 from hashelld.model.constraint import Location
-from hashelld.model.databases import DRBD, GALERA, LAGGING_SCORE, PAF, PGSQL, REDIS
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean

@@ -30,13 +30,13 @@ from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.io.plans.effort import bounded
+from hashelld.model.agents.unsupported import Unsupported
 from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, format_agent
 from hashelld.model.score import INFINITY
 from hashelld.model.unplannable import Unplannable
-from hashelld.model.unsupported import Unsupported
 from hashelld.model.wording import listed
 from hashelld.policy.attributes import Attributes
 from hashelld.wire.client import StatusIs, view_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.duration import format_duration
 
 

@@ -139,7 +139,7 @@ def _divided(words: str, theme: Theme) -> tuple[str, str]:
     """If the lines of a log would be shortened together, those after the cause are told below the step."""
     if len(paragraph(theme, one_line(words), indent=INDENT)) <= 2:
         return words, ""
-    from hashelld.model.telling_line import BETWEEN
+    from hashelld.model.agents.telling_line import BETWEEN
 
     cause, _, later = words.partition(BETWEEN)
     return cause, later

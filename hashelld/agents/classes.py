@@ -6,11 +6,11 @@ from hashelld.agents import fence, heartbeat, lsb, ocf, systemd
 from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings, agent_type, exists_nowhere
 from hashelld.agents.signs import MarkedSign, Sign, address_sign, pid_files, process_sign
 from hashelld.model.action import Action
-from hashelld.model.floating import ADDRESS, address_parameter
+from hashelld.model.addresses.floating import ADDRESS, address_parameter
+from hashelld.model.agents.unsupported import never_run
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, REFUSALS, ActionResult
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
-from hashelld.model.unsupported import never_run
 
 
 STANDARDS = ("ocf", "systemd", "lsb", "service", "heartbeat", "stonith")

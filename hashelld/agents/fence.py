@@ -24,9 +24,9 @@ from hashelld.agents.kinds import (
 )
 from hashelld.agents.outlet import target_lines, with_target
 from hashelld.agents.shims import CLUSTER_MAP
-from hashelld.model.abilities import Abilities
 from hashelld.model.action import Action
-from hashelld.model.device import (
+from hashelld.model.agents.abilities import Abilities
+from hashelld.model.agents.device import (
     ASKS_CLUSTER,
     HEURISTICS,
     SBD_AGENT,
@@ -41,7 +41,7 @@ from hashelld.model.history import OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.names import DEVICE_PARAMETER
 from hashelld.model.resource import Agent
-from hashelld.model.secret import Parameters
+from hashelld.model.secrecy.references import Parameters
 
 
 FENCE_DIR: Final = "/usr/sbin"

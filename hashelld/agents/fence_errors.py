@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.model.abilities import is_board
+from hashelld.model.agents.abilities import is_board
 from hashelld.model.pattern import pattern
 
 

@@ -14,7 +14,7 @@ from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_CONFIGURED
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.names import FILE
-from hashelld.model.secret import Parameters
+from hashelld.model.secrecy.references import Parameters
 
 
 SYSTEM_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -8,9 +8,9 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.resources import provided_path
+from hashelld.model.agents.units import may_be_unit, path_of_unit
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
-from hashelld.model.units import may_be_unit, path_of_unit
 
 
 BIND_OPTIONS: Final = frozenset({"bind", "rbind"})

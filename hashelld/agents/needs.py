@@ -10,8 +10,7 @@ import msgspec
 from hashelld.agents import classes, lsb, ocf
 from hashelld.agents.kinds import AgentRefused, Surroundings
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import told_to_device
-from hashelld.model.floating import (
+from hashelld.model.addresses.floating import (
     ADDRESS,
     CHECK_LINK_STATUS,
     IPADDR2,
@@ -22,11 +21,12 @@ from hashelld.model.floating import (
     floating_of,
     identity_of,
 )
+from hashelld.model.agents.device import told_to_device
+from hashelld.model.agents.units import unit_name
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
-from hashelld.model.secret import referred
-from hashelld.model.units import unit_name
+from hashelld.model.secrecy.references import referred
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
 

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from hashelld.agents.kinds import tail
 from hashelld.agents.systemd_scripts import ASKING
 from hashelld.model.action import Action
-from hashelld.model.unasked import NO_SYSTEMD
+from hashelld.model.agents.unasked import NO_SYSTEMD
 
 
 _LOADER_CODES: Final = frozenset({1, 2, 126, 127})

@@ -18,13 +18,13 @@ from hashelld.agents.kinds import (
     tail,
 )
 from hashelld.model.action import Action
-from hashelld.model.databases import PAF
+from hashelld.model.agents.databases import PAF
+from hashelld.model.agents.telling_line import error_before
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId
 from hashelld.model.names import OPERATION
 from hashelld.model.resource import Agent
-from hashelld.model.secret import Parameters
-from hashelld.model.telling_line import error_before
+from hashelld.model.secrecy.references import Parameters
 
 
 OWN_PROVIDER: Final = "hashell"

@@ -6,8 +6,8 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from hashelld.model.abilities import Abilities
-from hashelld.model.device import HEURISTICS, told_to_device
+from hashelld.model.agents.abilities import Abilities
+from hashelld.model.agents.device import HEURISTICS, told_to_device
 from hashelld.model.pattern import pattern
 
 

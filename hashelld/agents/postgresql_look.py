@@ -12,7 +12,7 @@ from typing import Final
 
 from hashelld.agents.kinds import BASE_ENVIRONMENT, Invocation
 from hashelld.model.action import Action
-from hashelld.model.databases import PAF, PGDATA, PGPORT
+from hashelld.model.agents.databases import PAF, PGDATA, PGPORT
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED
 
 

@@ -7,8 +7,8 @@ from typing import Final, TypeAlias
 
 import msgspec
 
-from hashelld.model.address import is_address
-from hashelld.model.floating import RESTORED
+from hashelld.model.addresses.floating import RESTORED
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.number import is_number
 from hashelld.model.pattern import pattern
 

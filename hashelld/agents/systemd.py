@@ -25,6 +25,7 @@ from hashelld.agents.kinds import (
 )
 from hashelld.agents.systemd_results import dependency_text, is_at_start_limit, properties_of, result_text
 from hashelld.model.action import Action
+from hashelld.model.agents.units import FOLLOWS_UNIT, unit_name
 from hashelld.model.history import (
     OCF_ERR_GENERIC,
     OCF_ERR_INSTALLED,
@@ -33,7 +34,6 @@ from hashelld.model.history import (
     OCF_OK,
 )
 from hashelld.model.ids import NodeId
-from hashelld.model.units import FOLLOWS_UNIT, unit_name
 
 
 SYSTEMCTL: Final = "/usr/bin/systemctl"

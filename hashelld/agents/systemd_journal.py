@@ -17,10 +17,10 @@ from hashelld.agents.kinds import REASON_SHOWN_MAX, Invocation, agent_type, tail
 from hashelld.agents.systemd_results import is_at_start_limit, properties_of
 from hashelld.agents.systemd_scripts import JOURNAL
 from hashelld.model.action import Action
+from hashelld.model.agents.telling_line import kept_lines
+from hashelld.model.agents.units import unit_name
 from hashelld.model.history import ActionResult
 from hashelld.model.secrecy.texts import masked_text
-from hashelld.model.telling_line import kept_lines
-from hashelld.model.units import unit_name
 
 
 TOLD_LINES_MAX: Final = 10

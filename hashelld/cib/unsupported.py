@@ -1,4 +1,4 @@
-"""Finds the objects of a configuration that hashelld cannot run, by the table in `hashelld.model.unsupported`.
+"""Finds the objects of a configuration that hashelld cannot run, by the table in `hashelld.model.agents.unsupported`.
 
 No rule is evaluated: a value that a parameter may have on some node, or at some time, counts always and everywhere.
 """
@@ -13,9 +13,9 @@ from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import effective_agent, members_of, parameter_sets, parents_of, template_of
+from hashelld.model.agents.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import AttributeSet, Bundle, Primitive, pairs_of
-from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 
 
 UNSUPPORTED: Final = "unsupported"

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
-from hashelld.model.device import FABRIC
+from hashelld.model.agents.device import FABRIC
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 

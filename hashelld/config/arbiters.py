@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashelld.core.settings import PingSettings
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import Millis
 
 

@@ -37,7 +37,7 @@ from hashelld.config.tables import (
 from hashelld.config.timers import DEFAULT_TIMERS, OFFERED_TIMERS, RESTART_GRACE_MS, TIMER_SETS
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import OFF, SBD_MODE, PingSettings, Watchdog
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, is_node_name
 from hashelld.takeover.electorate import VOTES_MAX

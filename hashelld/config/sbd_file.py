@@ -10,7 +10,7 @@ import msgspec
 
 from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.config.reading import content_of
-from hashelld.model.device import SBD_DEVICE, disks_in, disks_text
+from hashelld.model.agents.device import SBD_DEVICE, disks_in, disks_text
 from hashelld.model.text import LINES, TextRefused, text_of
 
 

@@ -9,7 +9,7 @@ import msgspec
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.config.timers import DEFAULT_TIMERS
 from hashelld.core.settings import DEVICE
-from hashelld.model.secret import SECRETS_DIR
+from hashelld.model.secrecy.references import SECRETS_DIR
 
 
 SYSTEM_STATE: Final = "/var/lib/hashell"

@@ -11,11 +11,11 @@ from hashelld.agents.kinds import Invocation
 from hashelld.agents.mounts import MountPoint
 from hashelld.agents.needs import Need, Service
 from hashelld.agents.signs import Sign
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.cut_off import CutOffFrom
-from hashelld.model.floating import Identity
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
-from hashelld.model.secret import Parameters
+from hashelld.model.secrecy.references import Parameters
 from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.client import Answer

@@ -6,8 +6,8 @@ import msgspec
 
 from hashelld.agents.needs import Need, Service, Starter
 from hashelld.agents.signs import Sign
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.cut_off import CutOffFrom
-from hashelld.model.floating import Identity
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.wire.client import Request
 from hashelld.wire.drops import Dropped

@@ -19,7 +19,7 @@ from hashelld.cib.properties import properties
 from hashelld.core.events import HeardBeat
 from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log
 from hashelld.core.membership.presence import Membership
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 
 

@@ -16,9 +16,9 @@ from typing import Final
 from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, place_of
 from hashelld.core.relations import Lock, Relations
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
+from hashelld.model.agents.unasked import TRIAL
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.unasked import TRIAL
 from hashelld.policy.graph import Transition
 
 

@@ -18,8 +18,8 @@ import msgspec
 from hashelld.config.values import DaemonConfig
 from hashelld.io.addresses import netlink
 from hashelld.io.clock import Clock
+from hashelld.model.addresses.sources import fixed_source, routed_source
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.sources import fixed_source, routed_source
 
 
 _ANY_PORT: Final = 9

@@ -33,7 +33,7 @@ from hashelld.io.calls import Calls
 from hashelld.io.journal import Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
-from hashelld.model.secret import SECRETS_DIR, Told
+from hashelld.model.secrecy.references import SECRETS_DIR, Told
 from hashelld.wire.started import SeenMount, SeenProcess
 
 

@@ -10,7 +10,16 @@ import os
 import stat
 
 from hashelld.core.effects import RunAgent
-from hashelld.model.secret import SECRET_BYTES_MAX, SecretRefused, Told, flaw, path_of, referred, secret_in, told
+from hashelld.model.secrecy.references import (
+    SECRET_BYTES_MAX,
+    SecretRefused,
+    Told,
+    flaw,
+    path_of,
+    referred,
+    secret_in,
+    told,
+)
 
 
 class Secrets:

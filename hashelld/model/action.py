@@ -5,7 +5,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
 

@@ -120,7 +120,7 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     timeout_ms: int = 0
     """An operation under way: the time that its node gives it, which may be more than was ordered. 0: not known."""
     cause: str = ""
-    """A mark: one of the causes in `hashelld.model.unasked`, if it is known."""
+    """A mark: one of the causes in `hashelld.model.agents.unasked`, if it is known."""
     is_proven: bool = False
     """A repeated stop that has succeeded: the node had seen a process of the resource, and sees none at all now."""
 

@@ -16,8 +16,9 @@ A copy is *in doubt* if it may run, and its node can neither ask nor stop it. No
 Only evidence ends a doubt: an answer, a process that has ended, a dead disk, a copy that answers elsewhere, a reboot,
 or a cleanup. A plan never guesses where a copy runs.
 
-In the first two rows, the node reports a *mark* (`hashelld.model.unasked`), and the copy is on *hold* until it gets
-its stop. In the last, the copy is *stuck*. Both keep what they need in place, and so may keep other resources down.
+In the first two rows, the node reports a *mark* (`hashelld.model.agents.unasked`), and the copy is on *hold* until it
+gets its stop. In the last, the copy is *stuck*. Both keep what they need in place, and so may keep other resources
+down.
 
 The node of a stuck copy is fenced at once if it shuts down, a ticket is lost, or the copy is one too many. Otherwise it
 is fenced unless one of these reasons holds for the stuck resource, and for each that it keeps down or on a bad node:

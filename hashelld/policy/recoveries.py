@@ -18,11 +18,11 @@ import msgspec
 from hashelld.cib.attribute_sets import nested_rules
 from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
+from hashelld.model.agents.units import may_be_unit
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Primitive, Template
 from hashelld.model.rule import AttributeTest
-from hashelld.model.units import may_be_unit
 from hashelld.policy.ordering.link_steps import DOWN
 from hashelld.policy.ordering.steps import Graph, Step
 from hashelld.policy.placing.location_scores import is_threshold_reached

@@ -16,9 +16,9 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import Unmanaged
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import BARRED
 from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.unasked import BARRED
 from hashelld.policy.actions.probes import probe_op
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.migrations import is_migrating_from

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
 
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.policy.placing.location_scores import may_retry
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links

@@ -14,7 +14,7 @@ import msgspec
 from hashelld.cib.resources import is_lockable
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE, UNFENCED
+from hashelld.model.agents.device import FENCING_DEVICE, UNFENCED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition

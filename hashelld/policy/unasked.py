@@ -13,9 +13,9 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Final
 
 from hashelld.model.action import ActionKind
+from hashelld.model.agents.unasked import UNANSWERED, UNPROBED, is_lost_file, mark_text
 from hashelld.model.history import OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.unasked import UNANSWERED, UNPROBED, is_lost_file, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block

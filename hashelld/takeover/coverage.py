@@ -18,7 +18,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.verify.verifier import remote_nodes_of
-from hashelld.model.abilities import Abilities
+from hashelld.model.agents.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated

@@ -25,8 +25,8 @@ from hashelld.agents.outlet import host_map
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device, template_of
-from hashelld.model.abilities import Abilities
-from hashelld.model.device import FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
+from hashelld.model.agents.abilities import Abilities
+from hashelld.model.agents.device import FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.number import saturated

@@ -20,7 +20,7 @@ import msgspec
 from hashelld.agents.fence import can_do, tells_status
 from hashelld.agents.outlet import host_map
 from hashelld.cib.document import Cib
-from hashelld.model.abilities import PLUGIN, Abilities, assumed, tells_nodes_apart
+from hashelld.model.agents.abilities import PLUGIN, Abilities, assumed, tells_nodes_apart
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent

@@ -20,7 +20,7 @@ import msgspec
 
 from hashelld.agents.outlet import address_of, fixed_plug, host_map, what_is_switched
 from hashelld.cib.document import Cib
-from hashelld.model.abilities import Abilities, is_board
+from hashelld.model.agents.abilities import Abilities, is_board
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed

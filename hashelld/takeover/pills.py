@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from hashelld.cib.document import Cib
-from hashelld.model.device import disks_in, disks_parameter
+from hashelld.model.agents.device import disks_in, disks_parameter
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
 

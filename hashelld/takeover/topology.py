@@ -10,7 +10,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, fencing_devices
 from hashelld.model.administration import FencingLevel, Topology
-from hashelld.model.device import WATCHDOG, WATCHDOG_AGENT
+from hashelld.model.agents.device import WATCHDOG, WATCHDOG_AGENT
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.number import is_number
 from hashelld.model.regex.matching import TooManySteps, search

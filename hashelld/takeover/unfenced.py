@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.takeover.coverage import Cover, Coverage, Means

@@ -2,7 +2,7 @@
 
 import msgspec
 
-from hashelld.model.abilities import Abilities
+from hashelld.model.agents.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.incident import Incident
 from hashelld.wire.log import Electorate

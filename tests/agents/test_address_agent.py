@@ -14,7 +14,7 @@ import pytest
 
 import hashelld
 from hashelld.io.clock import Clock
-from hashelld.model.floating import RESTORE, WAITS_UNTIL, Restore
+from hashelld.model.addresses.floating import RESTORE, WAITS_UNTIL, Restore
 from tests.io.build import until
 from tests.labs.hosts.netns import command, ip
 from tests.labs.loopback import environment

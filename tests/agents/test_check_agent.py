@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.model.metadata import parse_metadata
+from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.watching import Node, is_running
 from tests.labs.waiting import wait_until
 

@@ -4,7 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.model.metadata import METADATA_LENGTH_MAX, AdvisedAction, MetadataRefused, Parameter, parse_metadata
+from hashelld.model.agents.metadata import (
+    METADATA_LENGTH_MAX,
+    AdvisedAction,
+    MetadataRefused,
+    Parameter,
+    parse_metadata,
+)
 
 
 OCF = """<?xml version="1.0"?>

@@ -12,7 +12,7 @@ import pytest
 
 import hashelld
 from hashelld.agents.classes import invocation
-from hashelld.model.metadata import parse_metadata
+from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 
 

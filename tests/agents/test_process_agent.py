@@ -17,7 +17,7 @@ import pytest
 import hashelld
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import BASE_ENVIRONMENT
-from hashelld.model.metadata import parse_metadata
+from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 from tests.labs.waiting import wait_until
 

@@ -14,9 +14,9 @@ from hashelld.agents.classes import interpret, invocation
 from hashelld.agents.fence import can_do, describing, fencing, listing
 from hashelld.agents.kinds import Invocation
 from hashelld.agents.outlet import listed_in
-from hashelld.model.abilities import abilities_of
+from hashelld.model.agents.abilities import abilities_of
+from hashelld.model.agents.metadata import parse_metadata
 from hashelld.model.ids import NodeId
-from hashelld.model.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action, agent
 
 

@@ -12,9 +12,9 @@ import pytest
 
 from hashelld.agents.fence import fencing, invocation
 from hashelld.agents.kinds import Invocation
-from hashelld.model.abilities import abilities_of
+from hashelld.model.agents.abilities import abilities_of
+from hashelld.model.agents.metadata import parse_metadata
 from hashelld.model.ids import NodeId
-from hashelld.model.metadata import parse_metadata
 from hashelld.model.resource import Primitive
 from hashelld.takeover.devices import Device, path_devices
 from hashelld.takeover.hosts import Caller

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import Remembered
 from hashelld.core.log import LEFT, TAKEOVER_DELAY
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Incarnation, Millis
 from hashelld.wire.log import Change, Confirmation, Departure, PathChange, PathState, Return
 from tests.core.node_rig import FIRST, SECOND, B, NodeRig

@@ -17,7 +17,7 @@ from hashelld.io.journal import Journal
 from hashelld.io.process import Processes
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import NodeId
-from hashelld.model.secret import SECRET_BYTES_MAX, Parameters, SecretRefused
+from hashelld.model.secrecy.references import SECRET_BYTES_MAX, Parameters, SecretRefused
 from tests.agents.build import NODE, Around, action, agent
 from tests.io.build import CLOCK, script, until
 

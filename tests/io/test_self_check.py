@@ -21,7 +21,7 @@ from hashelld.io.self_check.disks import DiskReader
 from hashelld.io.self_check.files import Files
 from hashelld.io.self_check.interfaces import Interfaces
 from hashelld.io.self_check.repeated import HANGS_MS
-from hashelld.model.floating import ADDRESS, IPADDR2, floating_of
+from hashelld.model.addresses.floating import ADDRESS, IPADDR2, floating_of
 from hashelld.model.resource import Agent
 from hashelld.wire.self_check import AGENT, SECRET, UNIT, SbdDisk
 from tests.e2e.sbd.lab import MSGWAIT_S, WATCHDOG_S, sbd_disk

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.model.sources import fixed_source, routed_source
+from hashelld.model.addresses.sources import fixed_source, routed_source
 
 
 TWO = ("10.0.0.1", "192.168.1.1")

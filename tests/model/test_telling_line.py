@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.model.telling_line import telling_line
+from hashelld.model.agents.telling_line import telling_line
 
 
 OUTPUTS = {

@@ -53,8 +53,8 @@ from hashelld.cib.xml.write import write_xml
 from hashelld.config.file import load, parse, to_settings
 from hashelld.config.problems import ConfigError
 from hashelld.config.sbd_file import parse_sbd_file
+from hashelld.model.agents.metadata import Metadata, MetadataRefused, parse_metadata
 from hashelld.model.duration import format_duration, parse_duration
-from hashelld.model.metadata import Metadata, MetadataRefused, parse_metadata
 from hashelld.model.resource import Agent
 from hashelld.model.score import format_score, parse_score
 from hashelld.model.text import STATEMENTS, TOML, TextRefused

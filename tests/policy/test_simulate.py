@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import UNFENCED
+from hashelld.model.agents.device import UNFENCED
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY

@@ -9,10 +9,10 @@ import pytest
 from hashelld.answers.crm_mon import MON
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView, NodeView, Stack
+from hashelld.model.agents.unsupported import TABLE
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
-from hashelld.model.unsupported import TABLE
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from tests.build import configuration

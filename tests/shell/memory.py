@@ -24,10 +24,10 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply, touched
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.history import FailureCount, NodeStatus
 from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out

@@ -12,7 +12,7 @@ from hashell.client.secret_files import keep_secret, read_secret, secret_flaw, s
 from hashell.errors import Refused
 from hashell.outcomes import Listing, Message, Table
 from hashell.session.options import Options
-from hashelld.model.secret import Parameters, SecretRefused, told
+from hashelld.model.secrecy.references import Parameters, SecretRefused, told
 from tests.labs.worlds import SMALL
 from tests.shell.cluster.frames import values_in
 from tests.shell.memory import WEB, Shell

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, Stack
-from hashelld.model.abilities import Abilities
+from hashelld.model.agents.abilities import Abilities
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DISTRUST, Incident
 from hashelld.takeover.coverage import Coverage, Means

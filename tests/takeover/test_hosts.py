@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.document import Cib
-from hashelld.model.abilities import ASSUMED, PLUGIN, Abilities, abilities_of
 from hashelld.model.administration import Topology
+from hashelld.model.agents.abilities import ASSUMED, PLUGIN, Abilities, abilities_of
+from hashelld.model.agents.metadata import parse_metadata
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
-from hashelld.model.metadata import parse_metadata
 from hashelld.model.resource import Agent
 from hashelld.model.rule import AttributeTest, Rule
 from hashelld.takeover.devices import levels_for, why_none

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.language.lower import read_cib
-from hashelld.model.abilities import ASSUMED, Abilities
+from hashelld.model.agents.abilities import ASSUMED, Abilities
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import levels_for, path_devices
 from hashelld.takeover.hosts import Caller, assume

@@ -46,7 +46,7 @@ OTHER_USES = {
     "hashelld.cib.xml.write_status": {"shutdown-lock"},
     # A parameter of devices has the same name.
     "hashell.editing.checks.agents": {"stonith-timeout"},
-    "hashelld.model.device": {"stonith-timeout"},
+    "hashelld.model.agents.device": {"stonith-timeout"},
     # A meta attribute of actions has the same name.
     "hashelld.takeover.priority_delay": {"priority-fencing-delay"},
     "hashelld.policy.actions.fencing": {"priority-fencing-delay"},

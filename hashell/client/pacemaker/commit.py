@@ -29,7 +29,7 @@ from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write import XmlImpossible, configuration
 from hashelld.model.ids import Version
 from hashelld.model.resource import Primitive, Template, pairs_of
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 from hashelld.wire import client as wire
 
 

@@ -12,8 +12,8 @@ from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
 from hashell.errors import Refused
+from hashelld.model.agents.units import unit_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.units import unit_name
 from hashelld.wire.client import Cleanup, Done, Fenced, FenceNode, Isolate, StatusIs
 
 

@@ -20,8 +20,8 @@ from hashell.client.secret_files import read_secret
 from hashell.cluster.deep_check.messages import FileState, Named, Origin
 from hashell.cluster.deep_check.paths import folders_above, named_by_unit
 from hashelld.config.reading import text_in
-from hashelld.model.secret import SecretRefused
-from hashelld.model.units import unit_files
+from hashelld.model.agents.units import unit_files
+from hashelld.model.secrecy.references import SecretRefused
 
 
 _ELF: Final = b"\x7fELF"

@@ -45,15 +45,15 @@ from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
 from hashelld.io.addresses.duplicates import GAP_MS, held, holders, own_hardware
 from hashelld.io.boot.starters import BootWatch
-from hashelld.model.device import told_to_device
+from hashelld.model.addresses.floating import Identity
+from hashelld.model.agents.device import told_to_device
+from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.duration import format_duration
-from hashelld.model.floating import Identity
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
+from hashelld.model.secrecy.references import SecretRefused, path_of, referred
 from hashelld.model.secrecy.texts import REFERENCE
-from hashelld.model.secret import SecretRefused, path_of, referred
-from hashelld.model.units import may_be_unit, unit_name
 from hashelld.wire.self_check import Lack
 from hashelld.wire.undecodable import UNDECODABLE
 

@@ -13,7 +13,7 @@ from typing import Final
 
 from hashell.cluster.deep_check.messages import Named, Origin, Task
 from hashell.cluster.deep_check.plan import words_in
-from hashelld.model.metadata import Metadata
+from hashelld.model.agents.metadata import Metadata
 
 
 _STATE_NAME: Final = re.compile(

@@ -11,7 +11,7 @@ from hashelld.agents.needs import Service, floating_address, services_of
 from hashelld.cib.resources import clone_of, provided_path
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.options import COMPARE_FILES, COMPARE_FILES_EXCEPT
 from hashelld.model.resource import Primitive

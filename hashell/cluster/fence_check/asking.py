@@ -19,8 +19,8 @@ from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.fence_errors import fails_at_login
 from hashelld.agents.outlet import listed_in
 from hashelld.config.sbd_file import given_disks
-from hashelld.model.abilities import is_board
-from hashelld.model.device import disks_in, disks_parameter
+from hashelld.model.agents.abilities import is_board
+from hashelld.model.agents.device import disks_in, disks_parameter
 from hashelld.takeover.devices import Device
 from hashelld.takeover.hosts import Check
 

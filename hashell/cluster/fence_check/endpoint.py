@@ -8,10 +8,10 @@ from typing import Final
 
 from hashell.client.port import Endpoint, Transport
 from hashell.client.secret_files import KEPT_BY_PACEMAKER
-from hashelld.model.metadata import Metadata
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.number import saturated
 from hashelld.model.option import parse_boolean
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 
 
 _OWN_WAY: Final = re.compile(r"proxy|cert|ca_?(bundle|file)|tls|inet[46]_only|port_as_ip", re.IGNORECASE)

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hashelld.agents.fence import completed
 from hashelld.cib.document import Cib
-from hashelld.model.abilities import Abilities
+from hashelld.model.agents.abilities import Abilities
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
 from hashelld.takeover.coverage import Coverage

@@ -23,7 +23,7 @@ from hashell.errors import Refused
 from hashell.outcomes import CRITICAL, NOTE, WARNING, FencingHealth, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashell.session.session import Session
-from hashelld.model.abilities import Abilities, abilities_of
+from hashelld.model.agents.abilities import Abilities, abilities_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import configured_devices

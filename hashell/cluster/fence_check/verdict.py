@@ -9,7 +9,7 @@ from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashelld.agents.fence import does_fence
 from hashelld.cib.properties import properties
-from hashelld.model.device import NULL
+from hashelld.model.agents.device import NULL
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed, stated

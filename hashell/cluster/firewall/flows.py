@@ -10,9 +10,9 @@ import msgspec
 
 from hashell.cluster.config_files import Member
 from hashelld.config.values import NodeEntry
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
+from hashelld.model.addresses.sources import fixed_source, routed_source
 from hashelld.model.ids import NodeId
-from hashelld.model.sources import fixed_source, routed_source
 
 
 class Flow(msgspec.Struct, frozen=True, kw_only=True):

@@ -18,7 +18,7 @@ from hashell.cluster.config_files import (
 )
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 
 
 CLOCKS_APART_MS: Final = 1_000

@@ -14,7 +14,7 @@ from hashell.cluster.service import UNIT, Service
 from hashell.cluster.ssh.answer import Answer, time_ms_in
 from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import IS_BUSY
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 _FACTS: Final = Script.beside(__file__, "facts.sh")

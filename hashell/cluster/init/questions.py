@@ -8,7 +8,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.networks import networks_in
 from hashell.errors import Refused
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import is_node_name
 
 

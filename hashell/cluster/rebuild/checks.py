@@ -17,7 +17,7 @@ from hashelld.cib.holds import is_hold
 from hashelld.cib.moves import is_ban, is_for_promoted, moves_of, placed_as, rebuild_ban
 from hashelld.cib.resources import is_promotable, members_of
 from hashelld.cib.view import ClusterView
-from hashelld.model.databases import PAF, PGSQL
+from hashelld.model.agents.databases import PAF, PGSQL
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Clone
 from hashelld.model.score import INFINITY

@@ -15,7 +15,7 @@ from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.views.layout import one_line
-from hashelld.model.databases import PAF, PGDATA, PGPORT
+from hashelld.model.agents.databases import PAF, PGDATA, PGPORT
 
 
 _COMMON: Final = Script.beside(__file__, "common.sh")

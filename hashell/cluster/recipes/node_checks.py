@@ -21,7 +21,7 @@ from ipaddress import (
 from hashell.client.agents import OWN_PROVIDER, default_places
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
 from hashell.settings import SOCKET_DEFAULT
-from hashelld.model.units import unit_files
+from hashelld.model.agents.units import unit_files
 from hashelld.model.wording import listed, stated
 
 

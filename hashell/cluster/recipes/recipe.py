@@ -20,8 +20,8 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.words import quote, split
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.diagnostic import suggest
-from hashelld.model.floating import ADDRESS, IPADDR2
-from hashelld.model.units import UNIT_TIMEOUT
+from hashelld.model.addresses.floating import ADDRESS, IPADDR2
+from hashelld.model.agents.units import UNIT_TIMEOUT
 
 
 MARK: Final = "#:"

@@ -17,9 +17,9 @@ from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
 from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.config.file import to_settings
 from hashelld.config.values import DaemonConfig
-from hashelld.model.address import is_address
+from hashelld.model.addresses.floating import address_parameter
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.duration import format_duration
-from hashelld.model.floating import address_parameter
 from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs

@@ -10,7 +10,7 @@ from hashell.cluster.init.checks import UNDO_COPY
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.instances import cluster_of, is_of_cluster
 from hashell.errors import Refused
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 from hashelld.wire.client import StatusIs
 
 

@@ -10,7 +10,7 @@ from hashell.cluster.sbd.disks import Disk
 from hashell.cluster.sbd.survey import Machine
 from hashell.distributions import how_to_install
 from hashell.errors import Usage
-from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
+from hashelld.model.agents.device import SBD_AGENT, SBD_PLUGIN
 from hashelld.model.wording import listed, shortened
 
 

@@ -16,7 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, WATCHDOG_TIMEOUT, properties
 from hashelld.model.administration import Topology
-from hashelld.model.device import SBD_AGENT, WATCHDOG, disks_parameter, disks_text
+from hashelld.model.agents.device import SBD_AGENT, WATCHDOG, disks_parameter, disks_text
 from hashelld.model.duration import parse_duration
 from hashelld.takeover import pills
 from hashelld.takeover.devices import Configured

@@ -19,7 +19,7 @@ from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
 from hashelld.config.sbd_file import SBD_FILES
-from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
+from hashelld.model.agents.device import SBD_AGENT, SBD_PLUGIN
 
 
 DISK_S: Final = 8

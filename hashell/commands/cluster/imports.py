@@ -27,7 +27,7 @@ from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import is_node_name
 from hashelld.model.wording import listed
 

@@ -27,7 +27,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashelld.config.timers import OFFERED_TIMERS, TIMER_SETS
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 from hashelld.model.text import LINES, TOML
 
 

@@ -18,9 +18,9 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.resources import is_promotable
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import without_number
-from hashelld.model.metadata import Metadata
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import newer_role
 from hashelld.model.resource import NvPair, Operation, Primitive, value_of

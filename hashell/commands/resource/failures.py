@@ -16,12 +16,12 @@ from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of, template_of
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive, Resource
 from hashelld.model.score import INFINITY, format_score, parse_score
-from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import listed, times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 

@@ -22,7 +22,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.cib.resources import is_device
 from hashelld.model.resource import value_of, with_value
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 
 
 Verb = Annotated[

@@ -17,6 +17,7 @@ from hashell.outcomes import Outcome
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.resources import effective_agent
+from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import (
     NvPair,
@@ -25,7 +26,6 @@ from hashelld.model.resource import (
     value_of,
     with_value,
 )
-from hashelld.model.units import may_be_unit, unit_name
 
 
 _TRACED: Final = ("start", "monitor", "stop")

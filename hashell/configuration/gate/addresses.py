@@ -12,7 +12,7 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.cib.resources import clone_of, effective_agent, parameters_of
-from hashelld.model.floating import Identity, address_parameter
+from hashelld.model.addresses.floating import Identity, address_parameter
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Agent, Primitive
 from hashelld.model.unplannable import Unplannable

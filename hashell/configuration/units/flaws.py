@@ -17,7 +17,7 @@ import msgspec
 
 from hashell.client.units import AT_BOOT, UnitFacts, is_of_system
 from hashell.configuration.units.resources import UnitResources
-from hashelld.model.units import short_name
+from hashelld.model.agents.units import short_name
 from hashelld.model.wording import listed
 
 

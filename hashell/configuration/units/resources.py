@@ -10,11 +10,11 @@ from hashelld.cib.attribute_sets import nested_rules
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import Relation, With, is_required, resources_in, with_needed
 from hashelld.cib.resources import clone_of, copies_of, effective_agent, parameters_of, provided_path
+from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.constraint import Location
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent, Primitive, value_of
 from hashelld.model.rule import AttributeTest
-from hashelld.model.units import may_be_unit, unit_name
 from hashelld.policy.attributes import Attributes
 
 

@@ -14,10 +14,10 @@ from hashelld.cib.diagnostic import Diagnostic, Severity, resembling, suggest
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
-from hashelld.model.device import NULL, SUICIDE, disks_parameter
+from hashelld.model.addresses.floating import ADDRESS, IPADDR2
+from hashelld.model.agents.device import NULL, SUICIDE, disks_parameter
+from hashelld.model.agents.metadata import ADVISED, Metadata, Parameter, how_to_ask
 from hashelld.model.duration import format_duration, parse_duration
-from hashelld.model.floating import ADDRESS, IPADDR2
-from hashelld.model.metadata import ADVISED, Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import meta_attribute
 from hashelld.model.resource import (
@@ -33,7 +33,7 @@ from hashelld.model.resource import (
     format_agent,
     pairs_of,
 )
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 from hashelld.model.wording import listed
 
 

@@ -8,11 +8,11 @@ from typing import Final
 from hashelld.cib.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, parameter_sets
-from hashelld.model.abilities import abilities_of, tells_nodes_apart
 from hashelld.model.administration import Topology
+from hashelld.model.agents.abilities import abilities_of, tells_nodes_apart
+from hashelld.model.agents.device import HEURISTICS
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.constraint import Location
-from hashelld.model.device import HEURISTICS
-from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, Primitive, pairs_of
 from hashelld.model.score import INFINITY, parse_score
 

@@ -10,7 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.tags import Tag
-from hashelld.model.floating import ADDRESS, WATCH_LINK
+from hashelld.model.addresses.floating import ADDRESS, WATCH_LINK
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
 

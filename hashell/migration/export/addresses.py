@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.resources import effective_agent, parameters_of
-from hashelld.model.floating import ADDRESS, CHECK_LINK_STATUS, IPADDR2, WATCH_LINK
+from hashelld.model.addresses.floating import ADDRESS, CHECK_LINK_STATUS, IPADDR2, WATCH_LINK
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, Template
 

@@ -13,11 +13,11 @@ from hashell.migration.export.addresses import with_ipaddr2
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.holds import OPTION, holding
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, pairs_of, value_of
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 
 
 PROVIDER: Final = "hashell"

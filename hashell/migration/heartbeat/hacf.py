@@ -26,7 +26,7 @@ from hashell.migration.heartbeat.timers import timers_of
 from hashell.migration.links.paths import OldPath, Written
 from hashell.migration.timers import Timers
 from hashelld.cib.diagnostic import suggest
-from hashelld.model.address import is_address, without_domain
+from hashelld.model.addresses.hosts import is_address, without_domain
 from hashelld.model.ids import is_node_name
 from hashelld.model.number import is_number
 from hashelld.model.wording import listed

@@ -13,7 +13,7 @@ from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, FOR_MONITORS, SLOW, TWINS
 from hashell.migration.names import Names, Pairs, attributes
 from hashell.migration.notices import Messages
-from hashelld.model.floating import ADDRESS, WATCH_LINK
+from hashelld.model.addresses.floating import ADDRESS, WATCH_LINK
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 

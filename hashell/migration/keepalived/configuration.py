@@ -17,9 +17,9 @@ from hashell.migration.keepalived.scores import NEVER, TIE, UNAME, Scores
 from hashell.migration.keepalived.services import Service, first_of, members_of
 from hashell.migration.names import Names, attributes
 from hashelld.cib.document import Object
+from hashelld.model.addresses.floating import WATCH_LINK
 from hashelld.model.constraint import Colocation, Order
 from hashelld.model.duration import format_duration
-from hashelld.model.floating import WATCH_LINK
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, Clone, Group, NvPair, Primitive
 from hashelld.model.rule import AttributeTest, Rule

@@ -10,7 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.account import Account, Entry
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 
 
 _PIECE: Final = re.compile(r'"(?:\\.|[^"\\])*"?|\\.|[#!].*|[^"\\#!]+|.')

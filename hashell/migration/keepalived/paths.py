@@ -14,9 +14,9 @@ from hashell.migration.links.paths import Floating, OldPath, Written, floating_o
 from hashell.migration.links.settle import Settled
 from hashell.migration.objects import with_meta
 from hashelld.cib.document import Object
-from hashelld.model.address import is_address
+from hashelld.model.addresses.floating import ADDRESS, WATCH_LINK
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.cut_off import AUTO, PING_NODES
-from hashelld.model.floating import ADDRESS, WATCH_LINK
 from hashelld.model.resource import Primitive
 
 

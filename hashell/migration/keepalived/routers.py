@@ -14,7 +14,7 @@ from hashell.migration.keepalived.checks import Checks, Kind, Track
 from hashell.migration.keepalived.routes import addresses_in, beside_others
 from hashell.migration.keepalived.scripts import notify_params, user_of
 from hashell.migration.keepalived.syntax import Statement
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 PRIORITY: Final = 100

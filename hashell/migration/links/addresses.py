@@ -10,7 +10,7 @@ from itertools import permutations
 
 from hashell.cluster.networks import Ip, Network, Networks, needs_zone
 from hashell.migration.links.paths import Known, Link, OldPath, Written, usual_network
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 class Addresses:

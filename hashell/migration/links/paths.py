@@ -11,7 +11,7 @@ import msgspec
 from hashell.cluster.networks import Ip, Network, Networks
 from hashell.language.lower import read_cib
 from hashell.migration.account import Entry
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.resource import Primitive, value_of
 
 

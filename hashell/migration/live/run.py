@@ -23,7 +23,7 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.views.layout import one_line
 from hashelld.cib.document import Cib
-from hashelld.model.address import without_domain
+from hashelld.model.addresses.hosts import without_domain
 
 
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:

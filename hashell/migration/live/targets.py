@@ -47,11 +47,11 @@ from hashelld.cib.diagnostic import errors
 from hashelld.cib.document import Cib
 from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
+from hashelld.model.agents.unsupported import GUEST
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
 from hashelld.model.text import LINES, TOML
-from hashelld.model.unsupported import GUEST
 
 
 COROSYNC: Final = Path("/etc/corosync/corosync.conf")

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hashell.planning.failback.failovers import Failovers
 from hashelld.cib.view import ClusterView
-from hashelld.model.databases import DRBD, PAF, REDIS
+from hashelld.model.agents.databases import DRBD, PAF, REDIS
 from hashelld.model.resource import value_of
 from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, add, parse_score
 from hashelld.policy.history.read_all import observe

@@ -21,10 +21,10 @@ from hashell.planning.failback.homes import has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.view import ClusterView
+from hashelld.model.agents.metadata import ADVISED, advised_timeouts
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import ConstraintId
-from hashelld.model.metadata import ADVISED, advised_timeouts
 from hashelld.model.rule import AttributeTest, Condition, DateTest, Rule
 from hashelld.model.score import INFINITY, PROMOTION_SCORE, format_score
 from hashelld.model.wording import listed

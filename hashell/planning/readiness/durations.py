@@ -9,7 +9,7 @@ from typing import Final
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.policy.graph import Transition

@@ -9,7 +9,7 @@ from hashell.outcomes.readiness import Loss, LossKind
 from hashell.planning.readiness.takeover import Cluster
 from hashell.views.readiness import about, some
 from hashelld.cib.properties import properties
-from hashelld.model.abilities import is_board
+from hashelld.model.agents.abilities import is_board
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.coverage import Means

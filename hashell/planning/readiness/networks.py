@@ -10,7 +10,7 @@ from hashell.outcomes import Readiness
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.resources import ping_nodes_of
 from hashelld.cib.view import ClusterView
-from hashelld.model.address import is_host
+from hashelld.model.addresses.hosts import is_host
 from hashelld.model.cut_off import PING_NODES, cut_off_from
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive

@@ -15,10 +15,10 @@ from hashell.planning.readiness.durations import Durations
 from hashelld.cib.view import ClusterView
 from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import BARRED, UNANSWERED, UNPROBED
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.score import PROMOTION_SCORE
-from hashelld.model.unasked import BARRED, UNANSWERED, UNPROBED
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import without_number
 from hashelld.model.incident import (
     DONE,

@@ -8,7 +8,7 @@ from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.status.findings.facts import DAY_MS, Facts, absence_of, once_for_a_state
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, fencing_devices, is_device
-from hashelld.model.device import NULL
+from hashelld.model.agents.device import NULL
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs

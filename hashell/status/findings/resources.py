@@ -18,6 +18,7 @@ from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.model.action import NOT_FENCED
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId, without_number
@@ -25,7 +26,6 @@ from hashelld.model.incident import DONE, DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY, PROMOTION_SCORE
-from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import by_count, listed, times
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED, read_blocked, read_fencing
 

@@ -8,9 +8,18 @@ from typing import Final
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, lack_of
 from hashelld.cib.properties import properties
+from hashelld.model.agents.unasked import (
+    BARRED,
+    MARKS,
+    NO_PROCESS,
+    NO_SYSTEMD,
+    UNANSWERED,
+    UNPROBED,
+    is_lost_file,
+    mark_text,
+)
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import without_number
-from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, NO_SYSTEMD, UNANSWERED, UNPROBED, is_lost_file, mark_text
 from hashelld.model.wording import listed
 
 

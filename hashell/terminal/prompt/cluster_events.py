@@ -21,8 +21,8 @@ from hashell.status.overview import report_of
 from hashell.views.redaction.free_text import heard
 from hashell.views.redaction.typed import without_controls
 from hashelld.cib.document import Cib
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.ids import Version
-from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
 from hashelld.wire.client import Changed, CibIs, GetCib, GetHistory, GetStatus, HistoryEntry, HistoryIs, StatusIs
 

@@ -16,8 +16,8 @@ from hashell.grammar.words import Word, split
 from hashell.outcomes import Candidate
 from hashell.views.layout import Cell, columns, paragraph
 from hashell.views.theme import Style, Theme
+from hashelld.model.agents.metadata import Parameter
 from hashelld.model.controls import clean
-from hashelld.model.metadata import Parameter
 
 
 SHOWN_MAX: Final = 30

@@ -24,7 +24,7 @@ from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused, Put, apply
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.metadata import Metadata
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.resource import Agent, Primitive, Template
 
 

@@ -16,7 +16,7 @@ from hashell.session.session import Session
 from hashell.web.forms.fields import FORCE, ask_options, field_of, sentence
 from hashell.web.forms.form import Field, Form
 from hashelld.cib.resources import inherited_meta
-from hashelld.model.metadata import Parameter
+from hashelld.model.agents.metadata import Parameter
 from hashelld.model.options import META_ATTRIBUTES
 from hashelld.model.resource import PARAMS, Agent, AttributeSet, Clone, Resource, pairs_of, with_value
 from hashelld.model.wording import listed

@@ -14,11 +14,11 @@ from hashell.web.forms.fields import ask_option, choice
 from hashell.web.forms.form import Form, Section
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import OP_DEFAULTS
+from hashelld.model.agents.metadata import Metadata
+from hashelld.model.agents.units import UNIT_CLASSES, UNIT_TIMEOUT
 from hashelld.model.duration import parse_duration
-from hashelld.model.metadata import Metadata
 from hashelld.model.options import OPERATION_ATTRIBUTES, newer_role
 from hashelld.model.resource import Agent, NvPair, Operation
-from hashelld.model.units import UNIT_CLASSES, UNIT_TIMEOUT
 
 
 ROW: Final = "operation"

@@ -18,11 +18,11 @@ from hashell.web.forms.fields import FORCE, ask_force, ask_id, choice, sentence
 from hashell.web.forms.form import Change, Field, Form, Section
 from hashell.web.forms.operations import advised_operations, ask_operations
 from hashelld.cib.resources import effective_agent, template_of
+from hashelld.model.agents.units import unit_files
 from hashelld.model.ids import ResourceId
 from hashelld.model.names import FILE
 from hashelld.model.options import STANDARDS
 from hashelld.model.resource import Agent, Clone, Group, Primitive, Resource, Template
-from hashelld.model.units import unit_files
 
 
 _USUAL: Final = ("target-role", "resource-stickiness", "migration-threshold")

@@ -8,11 +8,11 @@ from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.references import PARAMS_SUFFIX
 from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, parents_of, ping_nodes_of
 from hashelld.cib.verify.verifier import Verifier
-from hashelld.model.address import is_host
+from hashelld.model.addresses.floating import ADDRESS, IPADDR2, BadParameter, address_parameter, floating_of
+from hashelld.model.addresses.hosts import is_host
 from hashelld.model.cut_off import AUTO, NONE, PING_NODES
-from hashelld.model.floating import ADDRESS, IPADDR2, BadParameter, address_parameter, floating_of
 from hashelld.model.resource import Primitive, Template
-from hashelld.model.secret import referred
+from hashelld.model.secrecy.references import referred
 
 
 def check_address(verifier: Verifier, primitive: Primitive | Template) -> None:

@@ -10,7 +10,7 @@ from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, unquoted_words
 from hashelld.cib.verify.patterns import check_pattern
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.administration import AclRole, AclTarget, Alert, FencingLevel, Permission, Topology
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.duration import parse_duration
 from hashelld.model.number import is_number
 from hashelld.model.resource import Bundle, Tag, pairs_of

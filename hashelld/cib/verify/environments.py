@@ -16,7 +16,7 @@ from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Obje
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import effective_agent, parents_of, template_of
 from hashelld.model.administration import Alert
-from hashelld.model.device import told_to_device
+from hashelld.model.agents.device import told_to_device
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Template
 
 

@@ -18,8 +18,8 @@ from hashelld.cib.properties import (
 )
 from hashelld.cib.resources import effective_agent, template_of
 from hashelld.cib.verify.verifier import Verifier
+from hashelld.model.agents.device import FABRIC, FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.constraint import TicketConstraint
-from hashelld.model.device import FABRIC, FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import NvPair, Primitive, Template, pairs_of
 

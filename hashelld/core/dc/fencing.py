@@ -38,7 +38,7 @@ from hashelld.core.fencing.failed_stops import count_fencing, stays_off
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.fencing.retries import Retries
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.model.secrecy.known import Known

@@ -17,7 +17,7 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.databases import PGSQL
+from hashelld.model.agents.databases import PGSQL
 from hashelld.model.ids import NO_VERSION, Millis, NodeId
 from hashelld.policy.placing.succession import after_starts, with_unrated
 from hashelld.policy.primaries import as_reported, before_promotion, promoted_by

@@ -43,9 +43,9 @@ from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.action import NOT_FENCED, Action, ActionKind
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
-from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.graph import Transition
 from hashelld.wire.log import (
     Admission,

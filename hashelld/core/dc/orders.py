@@ -22,9 +22,9 @@ from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
 from hashelld.core.transition import ENDING, TransitionRun
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import UNANSWERED, is_not_run
 from hashelld.model.history import OCF_FAILED_PROMOTED, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
-from hashelld.model.unasked import UNANSWERED, is_not_run
 from hashelld.wire.work import UnderWay
 
 

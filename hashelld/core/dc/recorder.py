@@ -34,6 +34,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.tickets.changes import told_lapse
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.cut_off import cut_off_from
 from hashelld.model.history import ARRIVALS, STARTS, ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
@@ -57,7 +58,6 @@ from hashelld.model.incident import (
     Incident,
     failure_id,
 )
-from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.ticket_needs import needs_of
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry, Ticket, TicketChange

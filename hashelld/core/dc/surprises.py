@@ -18,10 +18,10 @@ from hashelld.core.lrm.results import RELOADS
 from hashelld.core.statuses.held import Changed, HeldStatus
 from hashelld.core.statuses.table import StatusTable
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
+from hashelld.model.agents.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
+from hashelld.model.agents.unasked import MARKS
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId
-from hashelld.model.unasked import MARKS
 from hashelld.wire.differences import Operation, StatusChange
 from hashelld.wire.work import FAIL_COUNTS_CHANGED
 

@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from hashelld.cib.view import ClusterView
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import MARKS, TRIAL
 from hashelld.model.history import STARTS
-from hashelld.model.secret import referred
-from hashelld.model.unasked import MARKS, TRIAL
+from hashelld.model.secrecy.references import referred
 from hashelld.policy.graph import Transition
 
 

@@ -19,10 +19,10 @@ from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.state import NodeState
 from hashelld.model.action import ActionKind
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
-from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import merged, pending_operations
 from hashelld.takeover import watchdog

@@ -17,9 +17,9 @@ from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.requests import Objection
 from hashelld.core.settings import Settings
-from hashelld.model.abilities import Abilities, abilities_of
-from hashelld.model.device import FABRIC
-from hashelld.model.metadata import MetadataRefused, parse_metadata
+from hashelld.model.agents.abilities import Abilities, abilities_of
+from hashelld.model.agents.device import FABRIC
+from hashelld.model.agents.metadata import MetadataRefused, parse_metadata
 from hashelld.model.resource import Agent, Primitive, Template
 from hashelld.takeover.hosts import Caller, assume
 

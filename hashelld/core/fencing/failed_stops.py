@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
 from hashelld.core.state import NodeState
+from hashelld.model.agents.unasked import UNANSWERED, UNPROBED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
-from hashelld.model.unasked import UNANSWERED, UNPROBED
 from hashelld.model.wording import listed
 from hashelld.wire.fencing import StopFencings
 

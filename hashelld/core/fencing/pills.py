@@ -16,7 +16,7 @@ from hashelld.cib.properties import properties
 from hashelld.core.effects import LookAtSbd
 from hashelld.core.events import SbdSeen
 from hashelld.core.state import NodeState
-from hashelld.model.device import SBD_DEVICE, disks_in
+from hashelld.model.agents.device import SBD_DEVICE, disks_in
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import Configured, levels_for

@@ -20,7 +20,7 @@ from hashelld.core.fencing.requests import FencingDone, Objection, Request
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms
 from hashelld.core.state import NodeState
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId
 from hashelld.takeover.topology import has_watchdog_level
 from hashelld.takeover.watchdog import by_hand, way_out

@@ -24,8 +24,8 @@ from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Wakes, resource_of
 from hashelld.core.settings import Settings
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.metadata import MetadataRefused, advised_timeouts, parse_actions
 from hashelld.model.ids import Millis, ResourceId
-from hashelld.model.metadata import MetadataRefused, advised_timeouts, parse_actions
 from hashelld.model.resource import Agent
 
 

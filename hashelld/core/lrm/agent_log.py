@@ -12,10 +12,10 @@ from hashelld.core.effects import Level, Note
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.model.action import Action
+from hashelld.model.agents.telling_line import each_once, kept_lines
 from hashelld.model.history import OCF_OK, ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.secrecy.texts import masked_text
-from hashelld.model.telling_line import each_once, kept_lines
 from hashelld.wire.said import Said
 
 

@@ -11,8 +11,8 @@ from typing import Final
 
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.model.action import Action
+from hashelld.model.agents.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.cut_off import cut_off_from
-from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.ids import Millis
 from hashelld.wire.attributes import KeptAttributes, Reading
 

@@ -24,10 +24,10 @@ from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked
 from hashelld.core.lrm.unit_stops import UnitStops
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
+from hashelld.model.agents.units import unit_name
 from hashelld.model.dead_disks import LASTING_FOR_STOP_MS, LOOK_PAUSE_MS, ErrorSeries, is_for_logs
 from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.model.secrecy.texts import secrets_of_value
-from hashelld.model.units import unit_name
 
 
 LABEL: Final = "disk-look"

@@ -16,9 +16,9 @@ from hashelld.core.lrm.started import Started
 from hashelld.core.lrm.unasked import Unasked, is_overdue, why_unasked
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
+from hashelld.model.agents.unasked import REFUSAL
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, ResourceId
-from hashelld.model.unasked import REFUSAL
 
 
 _ANSWER_COUNTS_MS: Final[Millis] = 30_000

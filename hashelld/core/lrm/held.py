@@ -25,8 +25,8 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.own_plans import OwnPlans
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
+from hashelld.model.agents.databases import POSTGRESQL
 from hashelld.model.constraint import Location
-from hashelld.model.databases import POSTGRESQL
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, NodeStatus, Role
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import DONE, DOUBLE, Incident

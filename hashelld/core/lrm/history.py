@@ -12,6 +12,7 @@ from hashelld.core.lrm.results import RELOADS
 from hashelld.core.lrm.started import Started
 from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.action import Action
+from hashelld.model.agents.unasked import NOTIFY_TIMED_OUT
 from hashelld.model.history import (
     OCF_RUNNING_PROMOTED,
     ActionResult,
@@ -21,7 +22,6 @@ from hashelld.model.history import (
 )
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, add
-from hashelld.model.unasked import NOTIFY_TIMED_OUT
 from hashelld.wire.differences import Operation
 from hashelld.wire.started import StartRecord
 

@@ -66,9 +66,9 @@ from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.unasked import TRIAL, not_run
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
-from hashelld.model.unasked import TRIAL, not_run
 from hashelld.wire.differences import Operation, StatusChange
 from hashelld.wire.started import StartRecord
 

@@ -16,7 +16,7 @@ from hashelld.agents.kinds import Invocation
 from hashelld.core.effects import Level, Note
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import Job, Recurring, resource_of
-from hashelld.model.floating import ADDRESS, RESTORE, RESTORED, WAITS_UNTIL, Restore
+from hashelld.model.addresses.floating import ADDRESS, RESTORE, RESTORED, WAITS_UNTIL, Restore
 from hashelld.model.history import OCF_OK
 from hashelld.model.ids import Millis, ResourceId
 

@@ -12,6 +12,7 @@ from hashelld.agents.ocf import agent_path, reloadable
 from hashelld.cib.digest import restart_digest
 from hashelld.core.events import AgentEnded
 from hashelld.model.action import FINAL_STOP, Action
+from hashelld.model.agents.unsupported import never_run
 from hashelld.model.duration import format_duration
 from hashelld.model.history import (
     LAST_WORDS,
@@ -25,7 +26,6 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import NodeId
-from hashelld.model.unsupported import never_run
 
 
 MERELY_TOLD: Final = frozenset({"notify", "meta-data", "validate-all"})

@@ -21,6 +21,8 @@ from hashelld.core.lrm.stop_terms import ConfiguredTerms
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.agents.metadata import ADVISED
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.history import (
     OCF_FAILED_PROMOTED,
     OCF_NOT_RUNNING,
@@ -32,9 +34,7 @@ from hashelld.model.history import (
     StopTerms,
 )
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.metadata import ADVISED
-from hashelld.model.secret import referred
-from hashelld.model.units import FOLLOWS_UNIT
+from hashelld.model.secrecy.references import referred
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.wire.started import StartRecord
 

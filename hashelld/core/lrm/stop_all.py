@@ -23,9 +23,9 @@ from hashelld.core.lrm.queues import LOCAL, OrderDone, OrderKey, StatusChanged, 
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
+from hashelld.model.agents.unasked import is_not_run
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId
-from hashelld.model.unasked import is_not_run
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
 from hashelld.policy.no_quorum import (

@@ -5,12 +5,12 @@ from __future__ import annotations
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.stop_order import stopped_after
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.history import StopTerms
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, Primitive
-from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS

@@ -1,8 +1,8 @@
 """Operations whose agent has not answered (hashelld-safety(7), "Could not ask" is no answer).
 
 Rule: such an operation has no result. The node tries an order a few times, and then gives it back, because an open
-order would hold up other resources. It reports a mark (`hashelld.model.unasked`), and goes on to try the agent with a
-call that changes nothing. When that works, the mark goes, and the next plan orders what is needed by then.
+order would hold up other resources. It reports a mark (`hashelld.model.agents.unasked`), and goes on to try the agent
+with a call that changes nothing. When that works, the mark goes, and the next plan orders what is needed by then.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from hashelld.core.lrm.queues import Job, Run, resource_of
 from hashelld.core.lrm.results import MERELY_TOLD, RELOADS, Began, result_of
 from hashelld.core.statuses.table import operation_of
 from hashelld.model.action import Action
+from hashelld.model.agents.unasked import BARRED, MARKS, NO_PROCESS, TRIAL, UNANSWERED, UNPROBED
 from hashelld.model.history import (
     ACTIVITIES,
     OCF_ERR_INSTALLED,
@@ -33,7 +34,6 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import Millis, ResourceId, without_number
-from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, TRIAL, UNANSWERED, UNPROBED
 
 
 ORDER_REPEATS: Final = 2

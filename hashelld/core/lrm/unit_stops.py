@@ -20,9 +20,9 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import LOCAL, Run, resource_of
 from hashelld.core.lrm.unasked import why_unasked
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.history import OCF_ERR_GENERIC
 from hashelld.model.ids import Millis, ResourceId, without_number
-from hashelld.model.units import FOLLOWS_UNIT
 
 
 class UnitStops:

@@ -20,9 +20,9 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.membership.presence import Presence
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.state import NodeState
-from hashelld.model.address import is_host
+from hashelld.model.addresses.floating import Identity
+from hashelld.model.addresses.hosts import is_host
 from hashelld.model.cut_off import NONE, cut_off_from
-from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Primitive
 from hashelld.wire.self_check import Network, SelfCheck

@@ -31,7 +31,7 @@ from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, properties
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.requests.unknown import nodes_of
-from hashelld.model.databases import LAGGING_SCORE
+from hashelld.model.agents.databases import LAGGING_SCORE
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_words

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from hashelld.core.consensus.election import FIRST_DELAY_MS, RETRY_MIN_MS
 from hashelld.core.consensus.quorum_disk import STILL_ROUNDS
 from hashelld.core.dc.summary import last_summary
-from hashelld.model.abilities import briefly
+from hashelld.model.agents.abilities import briefly
 from hashelld.model.incident import DISTRUST
 from hashelld.wire.setup import Setup, Timers
 

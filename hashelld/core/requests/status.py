@@ -28,8 +28,8 @@ from hashelld.core.requests.setup import is_disk_answering, setup_of
 from hashelld.core.requests.unknown import is_told, nodes_of, unknown_of
 from hashelld.core.requests.work import blocked_of, replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.core.settings import SBD_MODE
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.duration import format_duration
-from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed

@@ -24,8 +24,8 @@ from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, pa
 from hashelld.cib.view import ClusterView
 from hashelld.core.self_check.providers import Providers, Resolved
 from hashelld.core.settings import Settings
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.constraint import Order
-from hashelld.model.floating import Identity
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Primitive, Tag, Template
 from hashelld.model.rule import attributes_in
 from hashelld.policy.attributes import Attributes

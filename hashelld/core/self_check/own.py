@@ -21,7 +21,7 @@ from hashelld.core.planning import Job
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
 from hashelld.core.self_check.strays import Suspects, suspects
 from hashelld.core.state import NodeState
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable

@@ -17,8 +17,8 @@ from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
 from hashelld.cib.relations import DOWN, Names, orders_of
 from hashelld.cib.resources import provided_path
+from hashelld.model.agents.units import path_of_unit
 from hashelld.model.resource import Agent, Group
-from hashelld.model.units import path_of_unit
 
 
 _NETWORKING: Final = re.compile(

@@ -11,7 +11,7 @@ from typing import Final
 
 from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 ETHERTYPE_ARP: Final = 0x0806

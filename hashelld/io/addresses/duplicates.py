@@ -30,7 +30,7 @@ from hashelld.io.addresses.announce import (
 )
 from hashelld.io.addresses.netlink import Ip, Link
 from hashelld.io.addresses.snapshot import Snapshot
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.ids import Millis
 
 

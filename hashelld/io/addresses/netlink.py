@@ -18,7 +18,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.floating import FOR_EVER_S, KERNEL_PROTOCOL
+from hashelld.model.addresses.floating import FOR_EVER_S, KERNEL_PROTOCOL
 
 
 Ip = IPv4Address | IPv6Address

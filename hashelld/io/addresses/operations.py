@@ -27,7 +27,7 @@ from hashelld.io.addresses.own import OwnAddress, ahead_of_own, recorded_in
 from hashelld.io.addresses.places import Network, Record, own_networks, places_of, routed_networks
 from hashelld.io.agents.state_folder import SYSTEM
 from hashelld.io.clock import Clock
-from hashelld.model.floating import (
+from hashelld.model.addresses.floating import (
     IPADDR2,
     RESTORE,
     RESTORED,

@@ -17,7 +17,7 @@ from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Assigned, Ip
 from hashelld.io.addresses.places import Record, neighbours_of
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.ids import Millis
 from hashelld.model.number import is_number
 

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Assigned, Link
-from hashelld.model.floating import KERNEL_PROTOCOL, Identity
+from hashelld.model.addresses.floating import KERNEL_PROTOCOL, Identity
 
 
 class Network(NamedTuple):

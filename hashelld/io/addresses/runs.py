@@ -21,10 +21,10 @@ from hashelld.io.addresses.worker import Task, Told, Worker
 from hashelld.io.clock import Clock
 from hashelld.io.privileges import raise_priority
 from hashelld.io.secrets import Secrets
-from hashelld.model import secret
-from hashelld.model.floating import ADDRESS, address_parameter
+from hashelld.model.addresses.floating import ADDRESS, address_parameter
 from hashelld.model.ids import Millis
 from hashelld.model.resource import Agent
+from hashelld.model.secrecy import references
 
 
 _OPERATIONS: Final = frozenset({"start", "stop", "monitor"})
@@ -34,7 +34,7 @@ _JOIN_S: Final = 2.0
 
 class _Run(msgspec.Struct, frozen=True):
     task: Task
-    resolved: secret.Told
+    resolved: references.Told
     begun_ms: Millis
     due_ms: Millis
 
@@ -63,10 +63,12 @@ class Addresses:
         self._note_floating(effect.environment)
         if effect.argv[:-1] != self._program or effect.argv[-1] not in _OPERATIONS or effect.is_unprivileged:
             return False
-        if any(secret.referred(effect.environment.get(name, "")) is not None for name in effect.parameters.variables):
+        if any(
+            references.referred(effect.environment.get(name, "")) is not None for name in effect.parameters.variables
+        ):
             return False  # Secrets are on a disk.
         try:
-            worker, resolved = self._worker(), secret.Told(environment=effect.environment, stdin="")
+            worker, resolved = self._worker(), references.Told(environment=effect.environment, stdin="")
         except OSError:
             return False
         operation = Operation(effect.argv[-1], resolved.environment, self._floating)

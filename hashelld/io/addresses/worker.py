@@ -23,7 +23,7 @@ from hashelld.io.addresses import netlink
 from hashelld.io.addresses.operations import Failed, Operation, Steps, place
 from hashelld.io.addresses.own import OwnAddress, ahead_of_own
 from hashelld.io.clock import Clock
-from hashelld.model.floating import Floating
+from hashelld.model.addresses.floating import Floating
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK
 from hashelld.model.ids import Millis, ResourceId
 

@@ -30,7 +30,7 @@ from hashelld.io.agents.watching import watch
 from hashelld.io.calls import Calls
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, processes, signal_group
 from hashelld.io.secrets import Secrets
-from hashelld.model.secret import SecretRefused, Told
+from hashelld.model.secrecy.references import SecretRefused, Told
 from hashelld.wire.started import SeenMount, SeenProcess
 
 

@@ -17,7 +17,7 @@ from hashelld.io.boot.mounts import Devices, Mount, mounted_by
 from hashelld.io.boot.servers import ENGINES, Server, Start, servers_of_agent, servers_of_start
 from hashelld.io.boot.units import Unit, Units
 from hashelld.io.boot.walk import Walk
-from hashelld.model.units import UNIT_CLASSES, path_of_unit, unit_name
+from hashelld.model.agents.units import UNIT_CLASSES, path_of_unit, unit_name
 
 
 _STARTERS_TOLD_MAX: Final = 4

@@ -13,7 +13,7 @@ from hashelld.io.boot.commands import Reader
 from hashelld.io.boot.machine import Machine
 from hashelld.io.boot.mounts import FSTAB, Mount, read_fstab
 from hashelld.io.boot.servers import Start
-from hashelld.model.units import UNIT_PATH, path_of_unit, unit_files, unit_of_path
+from hashelld.model.agents.units import UNIT_PATH, path_of_unit, unit_files, unit_of_path
 
 
 GENERATED: Final = "/run/systemd/generator"

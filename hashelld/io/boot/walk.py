@@ -17,7 +17,7 @@ from hashelld.agents.needs import Starter
 from hashelld.io.boot.machine import Machine
 from hashelld.io.boot.mounts import FSTAB, Mount, mounted_by
 from hashelld.io.boot.units import GENERATED, LINKED, Unit, Units, of_script
-from hashelld.model.units import unit_name, unit_of_path
+from hashelld.model.agents.units import unit_name, unit_of_path
 
 
 _TARGETS: Final = (

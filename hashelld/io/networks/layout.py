@@ -14,7 +14,7 @@ from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Assigned, Ip, Link
 from hashelld.io.addresses.snapshot import Snapshot
 from hashelld.io.own_addresses import source_to
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 
 
 _PER_RANK: Final = 4

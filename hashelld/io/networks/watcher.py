@@ -24,7 +24,7 @@ from hashelld.io.clock import Clock
 from hashelld.io.networks.asking import Asker
 from hashelld.io.networks.layout import Layout
 from hashelld.io.privileges import follow_loop
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import Millis
 
 

@@ -21,7 +21,7 @@ from hashelld.io.self_check.files import Files
 from hashelld.io.self_check.interfaces import Interfaces
 from hashelld.io.self_check.repeated import Repeated
 from hashelld.io.stored.room import disk_flaw
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 from hashelld.model.ids import Millis
 from hashelld.wire.self_check import SECRET, SbdDisk
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.duplicates import GAP_MS, held, holders
-from hashelld.model.floating import Identity
+from hashelld.model.addresses.floating import Identity
 
 
 _ANNOUNCED_MS: Final = 1_000

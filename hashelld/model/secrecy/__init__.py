@@ -1,1 +1,1 @@
-"""What is a secret, and how it is replaced by stars: by its name, in texts, and in typed values."""
+"""Secrets: references to them, what counts as one, and how it is replaced by stars."""

@@ -8,7 +8,7 @@ node runs.
 from __future__ import annotations
 
 from hashelld.model.action import ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.policy.ordering.steps import RUNNABLE, Graph, Step
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node

@@ -9,8 +9,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.model.action import ActionKind
+from hashelld.model.agents.unasked import BARRED
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED
-from hashelld.model.unasked import BARRED
 from hashelld.policy.actions.unfencing import Unfencing
 from hashelld.policy.history.remembered import is_remembered
 from hashelld.policy.ordering.make_steps import Maker

@@ -11,8 +11,8 @@ from typing import Final
 
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.score import INFINITY
-from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import counted
 from hashelld.policy.actions.migration import add_migration, can_migrate
 from hashelld.policy.actions.monitors import Recurring

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.model.action import ActionKind
-from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, PROVIDES, UNFENCED, is_unfencing
+from hashelld.model.agents.device import DIGESTS_ALL, DIGESTS_SECURE, PROVIDES, UNFENCED, is_unfencing
 from hashelld.policy.digests import all_digest, covered, secure_digest
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.make_steps import Maker, under_way

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.model.agents.unsupported import never_run
 from hashelld.model.history import OCF_FAILED_PROMOTED, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import ResourceId, without_number
-from hashelld.model.unsupported import never_run
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation

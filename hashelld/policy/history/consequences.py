@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from hashelld.model.agents.unasked import MARKS, UNANSWERED
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.incident import fenced_for
-from hashelld.model.unasked import MARKS, UNANSWERED
 from hashelld.policy.history.observation import block
 from hashelld.policy.history.on_fail import is_slow_to_end
 from hashelld.policy.history.operations import IGNORED, Reading

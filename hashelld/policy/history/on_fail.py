@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
+from hashelld.model.agents.unasked import NOTIFY_TIMED_OUT
 from hashelld.model.history import OCF_FAILED_PROMOTED, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import without_number
-from hashelld.model.unasked import NOTIFY_TIMED_OUT
 from hashelld.policy.settings import truth
 from hashelld.policy.state.failures import SEVERITY
 from hashelld.policy.state.items import Item

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.ids import without_number
 from hashelld.model.incident import fenced_for
-from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.history.blocked import forgotten, is_void
 from hashelld.policy.history.consequences import conclude, note_known, stay_stopped
 from hashelld.policy.history.fail_counts import PAST_MS, add_fillers, count_failures

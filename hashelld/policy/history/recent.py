@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from hashelld.model.agents.unasked import NO_PROCESS, NO_SYSTEMD
+from hashelld.model.agents.units import may_be_unit
 from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import ResourceId, without_number
-from hashelld.model.unasked import NO_PROCESS, NO_SYSTEMD
-from hashelld.model.units import may_be_unit
 from hashelld.policy.history.fail_counts import PAST_MS
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node

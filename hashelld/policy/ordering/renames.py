@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from hashelld.model.action import ActionKind
-from hashelld.model.floating import address_parameter
+from hashelld.model.addresses.floating import address_parameter
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Agent

@@ -18,7 +18,7 @@ from hashelld.cib.moves import is_move
 from hashelld.cib.resources import copies_of, effective_agent, inherited_meta, sync_standbys_of
 from hashelld.cib.values import with_values
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.databases import PAF
+from hashelld.model.agents.databases import PAF
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, parse_score

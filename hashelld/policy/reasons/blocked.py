@@ -7,7 +7,7 @@ from typing import Final
 from hashelld.cib.properties import NoQuorum
 from hashelld.cib.resources import stopped_by
 from hashelld.model.action import ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import ResourceId
 from hashelld.policy.crash_loops import why_paused

@@ -6,7 +6,7 @@ it here, too. The load of the nodes is not among them, because `Turn` records it
 
 from __future__ import annotations
 
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.resource import Bundle
 from hashelld.policy.placing.tickets import cannot_wait
 from hashelld.policy.state.build_items import ITEMS_MAX

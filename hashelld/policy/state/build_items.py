@@ -6,7 +6,8 @@ from typing import Final
 
 from hashelld.cib.document import RSC_DEFAULTS, Cib
 from hashelld.cib.unsupported import unsupported
-from hashelld.model.device import FENCING_DEVICE, PROVIDES, is_unfencing
+from hashelld.model.agents.device import FENCING_DEVICE, PROVIDES, is_unfencing
+from hashelld.model.agents.unsupported import Unsupported, never_run
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import (
     Agent,
@@ -20,7 +21,6 @@ from hashelld.model.resource import (
     value_of,
 )
 from hashelld.model.unplannable import Unplannable
-from hashelld.model.unsupported import Unsupported, never_run
 from hashelld.policy.attributes import META_SUFFIX, UTILIZATION_SUFFIX
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import span_ms

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.history import ActionResult
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, Group, Primitive
 from hashelld.model.score import INFINITY, Score
-from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.state.stages import Kind, Needs, Stage
 from hashelld.policy.state.table import Table
 

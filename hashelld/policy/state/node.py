@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from hashelld.cib.view import NodeView
+from hashelld.model.agents.unasked import BARRED
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
-from hashelld.model.unasked import BARRED
 from hashelld.policy.state.items import Item
 
 

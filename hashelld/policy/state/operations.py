@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.document import OP_DEFAULTS
+from hashelld.model.agents.units import FOLLOWS_UNIT, UNIT_TIMEOUT, may_be_unit
 from hashelld.model.resource import Agent, Operation, Primitive
-from hashelld.model.units import FOLLOWS_UNIT, UNIT_TIMEOUT, may_be_unit
 from hashelld.policy.attributes import META_SUFFIX, Attributes
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS, span_ms, truth

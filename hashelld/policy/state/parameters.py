@@ -6,8 +6,8 @@ from typing import Final
 
 from hashelld.cib.digest import digest, restart_digest
 from hashelld.model.action import UNWATCHED
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.history import ActionResult
-from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.policy.digests import covered
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS

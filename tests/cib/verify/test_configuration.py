@@ -8,7 +8,7 @@ from hashell.editing.checks.agents import verify_agents
 from hashell.language.lower import read_cib
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter, parse_metadata
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter, parse_metadata
 from hashelld.model.resource import Clone, Group
 
 

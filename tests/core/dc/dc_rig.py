@@ -13,7 +13,7 @@ from hashelld.core.dc.voters import Voters
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.wire.log import Barrier, Change, Electorate, PathChange, PathState

@@ -9,7 +9,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.fabric import FabricPaths
 from hashelld.core.log import LEFT, advance
-from hashelld.model.device import DIGESTS_ALL, UNFENCED
+from hashelld.model.agents.device import DIGESTS_ALL, UNFENCED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NO_INCARNATION, Epoch, Incarnation, NodeId, ResourceId, Version
 from hashelld.wire.client import GetStatus, StatusIs

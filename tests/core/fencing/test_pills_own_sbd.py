@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashelld.core.effects import LookAtSbd
 from hashelld.core.events import SbdSeen
 from hashelld.core.fencing.pills import AWAITED, CONFIRM_MS, LOOK_MS
-from hashelld.model.device import SBD_DEVICE
+from hashelld.model.agents.device import SBD_DEVICE
 from tests.core.fencing.pills_rig import DEVICE, GONE, RUNNING, PillsRig
 from tests.core.node_rig import A, commit, voters
 

@@ -10,7 +10,7 @@ from hashelld.core.effects import SelfFence
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
 from hashelld.core.settings import Watchdog
-from hashelld.model.device import WATCHDOG
+from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.peer import EndYourself, WatchdogPromise
 from tests.core.node_rig import FIRST, SECOND, A, B, C, NodeRig, commit, voters

@@ -7,7 +7,7 @@ import pytest
 from hashelld.cib.view import NodeView
 from hashelld.core.lrm.advice import FIRST_WAIT_MS, LATER_WAIT_MS, RETRIES, RETRY_MS
 from hashelld.model.action import ActionKind
-from hashelld.model.metadata import ADVISED
+from hashelld.model.agents.metadata import ADVISED
 from hashelld.policy.pending import merged, pending_operations
 from hashelld.wire.work import UnderWay
 from tests.build import configuration

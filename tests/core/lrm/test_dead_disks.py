@@ -7,10 +7,10 @@ import pytest
 from hashelld.agents.signs import MarkedSign
 from hashelld.agents.systemd_scripts import WORKING
 from hashelld.core.events import SignFound
+from hashelld.model.agents.unasked import UNANSWERED
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent
-from hashelld.model.unasked import UNANSWERED
-from hashelld.model.units import FOLLOWS_UNIT
 from tests.build import configuration
 from tests.core.lrm.lrm_rig import DUMMY, VIP, WALL_MS, Rig, act, watch
 

@@ -9,7 +9,7 @@ from hashelld.core.effects import Level, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import DIGESTS_ALL, UNFENCED
+from hashelld.model.agents.device import DIGESTS_ALL, UNFENCED
 from hashelld.model.history import ActionResult, FailureCount, OpStatus
 from hashelld.model.ids import Epoch, NodeId, ResourceId
 from hashelld.model.resource import Agent

@@ -10,9 +10,9 @@ from hashelld.agents.signs import MarkedSign, ProcessSign
 from hashelld.core.events import SignFound, SignGone
 from hashelld.core.lrm.meanings import Evidence, Knew, Meaning, Outcome, Task, meaning
 from hashelld.model.action import UNWATCHED
+from hashelld.model.agents.unasked import MARKS, NOTIFY_TIMED_OUT, UNANSWERED, is_not_run
 from hashelld.model.history import OpStatus
 from hashelld.model.resource import Agent
-from hashelld.model.unasked import MARKS, NOTIFY_TIMED_OUT, UNANSWERED, is_not_run
 from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, probe, watch
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.model.action import Action
-from hashelld.model.unasked import UNANSWERED
+from hashelld.model.agents.unasked import UNANSWERED
 from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch
 
 

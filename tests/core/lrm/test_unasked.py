@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hashelld.model.action import MONITOR_RETRIES
+from hashelld.model.agents.unasked import is_not_run
 from hashelld.model.history import OpStatus
 from hashelld.model.resource import Agent
-from hashelld.model.unasked import is_not_run
 from tests.core.lrm.lrm_rig import DUMMY, VIP, Rig, act, probe, watch
 
 

@@ -7,8 +7,8 @@ import pytest
 from hashelld.agents.systemd_scripts import WORKING
 from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.model.action import Action
+from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.history import NodeStatus
-from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.policy.plan import plan
 from tests.build import configuration
 from tests.core.lrm.lrm_rig import NODE, VIP, Rig

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.model.unsupported import BUNDLE, CONNECTION
+from hashelld.model.agents.unsupported import BUNDLE, CONNECTION
 from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.stack import LIMIT_S
 from tests.labs.waiting import wait_until

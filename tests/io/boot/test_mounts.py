@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.model.units import path_of_unit, unit_of_path
+from hashelld.model.agents.units import path_of_unit, unit_of_path
 from tests.io.boot.trees import OWN, PACKAGED, Tree, service
 from tests.labs.waiting import wait_until
 

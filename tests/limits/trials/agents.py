@@ -19,7 +19,7 @@ from hashelld.io.clock import Clock
 from hashelld.io.journal import Journal, signal_group
 from hashelld.io.process import Processes
 from hashelld.model.ids import ResourceId
-from hashelld.model.secret import flaw
+from hashelld.model.secrecy.references import flaw
 from hashelld.wire.client import SetAttribute
 from tests.core.alone import ROOT, Alone
 from tests.labs.pidfds import watched_by
@@ -67,7 +67,7 @@ def pid_file(amount: int, folder: Path) -> str:
     return "" if main_processes((), [str(folder / "pid")], {os.getppid()}) else "not used"
 
 
-@trial("hashelld.model.secret.SECRET_BYTES_MAX", place="it has")
+@trial("hashelld.model.secrecy.references.SECRET_BYTES_MAX", place="it has")
 def secret(amount: int, _folder: Path) -> str:
     return flaw(0o100600, 0, amount, 0)
 

@@ -13,7 +13,7 @@ from hashell.migration.account import Account
 from hashell.migration.keepalived.files import read_files
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath
 from hashelld.config.toml import read_toml
-from hashelld.model.metadata import MetadataRefused, parse_metadata
+from hashelld.model.agents.metadata import MetadataRefused, parse_metadata
 from hashelld.model.text import TextRefused
 from tests.limits.trial import trial
 
@@ -44,7 +44,7 @@ def toml_dots(amount: int, _folder: Path) -> str:
     return said_by(TextRefused, read_toml, f"a = '{'.' * amount}'\n")
 
 
-@trial("hashelld.model.metadata.METADATA_LENGTH_MAX", place="meta-data")
+@trial("hashelld.model.agents.metadata.METADATA_LENGTH_MAX", place="meta-data")
 def metadata(amount: int, _folder: Path) -> str:
     return said_by(MetadataRefused, parse_metadata, "<resource-agent/>".ljust(amount))
 

@@ -8,8 +8,8 @@ from hashell.outcomes import Message, Planned, Simulation
 from hashell.planning import whatif
 from hashell.session.session import Session
 from hashell.views.as_json import to_json
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.ids import NodeId
-from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
 from tests.shell.memory import WEB, Shell, TestAgents
 

@@ -6,7 +6,7 @@ import pytest
 
 from hashell.configuration.agent_checks import short_stops
 from hashell.editing.checks.agents import verify_agents
-from hashelld.model.metadata import AdvisedAction, Metadata
+from hashelld.model.agents.metadata import AdvisedAction, Metadata
 from tests.build import configuration
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from hashell.editing.checks.agents import verify_agents
 from hashell.language.lower import read_cib
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 
 
 NODES = "node node1\nnode node2\nproperty stonith-enabled=true\n"

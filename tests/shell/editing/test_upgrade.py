@@ -11,7 +11,7 @@ from hashell.language.format import format_cib
 from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
 from hashelld.cib.xml.document import read_document, write_document
-from hashelld.model.metadata import Metadata, Parameter
+from hashelld.model.agents.metadata import Metadata, Parameter
 
 
 def cib(text):

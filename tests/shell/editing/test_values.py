@@ -7,7 +7,7 @@ import pytest
 from hashell.editing.checks.agents import verify_agents
 from hashell.language.lower import read_cib
 from hashelld.cib.diagnostic import Severity
-from hashelld.model.metadata import parse_metadata
+from hashelld.model.agents.metadata import parse_metadata
 
 
 METADATA = """<resource-agent name="Filesystem"><parameters>

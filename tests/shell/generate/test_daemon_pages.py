@@ -11,7 +11,7 @@ import pytest
 from hashell.compat.pcs.resources.agents import _FENCER
 from hashelld import cli
 from hashelld.config import arbiters, quorum_disk, tables
-from hashelld.model.device import ASKS_CLUSTER
+from hashelld.model.agents.device import ASKS_CLUSTER
 from hashelld.takeover.devices import AT_ONCE_DEFAULT, TRIES_DEFAULT
 from tests.tidy.sources import modules
 

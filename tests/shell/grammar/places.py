@@ -8,9 +8,9 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.view import NodeView
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus
 from hashelld.model.ids import Version
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.wire import client as wire
 from hashelld.wire.log import Author

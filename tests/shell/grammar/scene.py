@@ -11,9 +11,9 @@ from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.view import NodeView
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Epoch, NodeId, Version
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.wire import client as wire
 from tests.shell.patience import Hasty

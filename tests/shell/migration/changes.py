@@ -18,7 +18,7 @@ import msgspec
 from hashell.migration.account import Fate
 from hashell.migration.imported import Imported
 from hashell.migration.sources import Order, convert
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 SAMPLES = Path(__file__).parents[2] / "cases" / "import"

@@ -9,9 +9,9 @@ from typing import Final
 from hashelld.agents.needs import Starter
 from hashelld.core.effects import CheckMachine, RunAgent
 from hashelld.core.events import AgentEnded, MachineChecked
+from hashelld.model.agents.units import unit_name
 from hashelld.model.ids import Millis
-from hashelld.model.secret import referred
-from hashelld.model.units import unit_name
+from hashelld.model.secrecy.references import referred
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, SbdDisk
 from tests.sim.machines.timeline import Timeline
 

@@ -6,7 +6,7 @@ from functools import partial
 
 import pytest
 
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.ids import NodeId
 from tests.sim.checks.convergence import converge
 from tests.sim.features.sbd.world import SbdWorld

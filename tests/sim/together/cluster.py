@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.core.settings import Watchdog
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.faults.settings import NO_FAULTS, WORK_MAX_MS, Faults, random_faults

@@ -7,7 +7,7 @@ from typing import Final
 from hashelld.cib.properties import properties
 from hashelld.core.fencing.watchdog import WATCHDOG
 from hashelld.core.log import TAKEOVER_DELAY
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.history import OCF_OK
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Confirmation, ElectorateChange

@@ -10,9 +10,9 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.views.as_json import plain
 from hashelld.cib.edit import Put
+from hashelld.model.agents.unsupported import BUNDLE, GUEST, TABLE, Unsupported
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Clone
-from hashelld.model.unsupported import BUNDLE, GUEST, TABLE, Unsupported
 from tests.build import configuration
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import REST_MS, Trial

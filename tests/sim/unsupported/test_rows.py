@@ -12,7 +12,7 @@ from hashell.editing.checks.ignored import beyond_hashelld
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashelld.cib.edit import Put
-from hashelld.model.unsupported import BUNDLE, CONNECTION, GUEST, Handling, Unsupported
+from hashelld.model.agents.unsupported import BUNDLE, CONNECTION, GUEST, Handling, Unsupported
 from tests.build import configuration
 from tests.sim.options.trial import REST_MS, WATCHED, Trial, web
 from tests.sim.unsupported.rows import INSIDE, examples, force, session_on, told

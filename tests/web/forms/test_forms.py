@@ -18,7 +18,7 @@ from hashell.web.forms.addresses import address_of
 from hashell.web.forms.operations import advised_operations
 from hashell.web.forms.recipes import secret_parameters
 from hashell.web.pages.markup import path
-from hashelld.model.metadata import Metadata, Parameter
+from hashelld.model.agents.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, value_of
 from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents
 from tests.web.forms.filling import Filling

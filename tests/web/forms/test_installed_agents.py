@@ -8,7 +8,7 @@ from urllib.parse import unquote
 import pytest
 
 from hashell.client.agents import InstalledAgents
-from hashelld.model.metadata import Parameter
+from hashelld.model.agents.metadata import Parameter
 from tests.web.forms.filling import Filling
 from tests.web.pages.scene import Reader
 from tests.web.server.site import Cluster, Site

@@ -14,8 +14,8 @@ from hashell.client.demo_agents import pretended_metadata
 from hashell.cluster.recipes.catalog import BUILT_IN, OWN, origins, web_recipes
 from hashell.cluster.recipes.without_login import needs_shell
 from hashell.web import actions
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.ids import NodeId
-from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
 from hashelld.wire.log import Electorate
 from hashelld.wire.self_check import UNIT, Lack, SelfCheck

@@ -10,8 +10,8 @@ from hashell.compat.pcs.job import free_name
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused
 from hashelld.cib.document import Cib
+from hashelld.model.agents.metadata import AdvisedAction, Metadata
 from hashelld.model.duration import parse_duration
-from hashelld.model.metadata import AdvisedAction, Metadata
 from hashelld.model.resource import AttributeSet, NvPair, Operation, Primitive, Template
 from hashelld.model.wording import by_count
 

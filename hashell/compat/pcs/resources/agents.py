@@ -8,7 +8,7 @@ from typing import Final
 from hashell.compat.pcs.job import Job
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import unknown_options
-from hashelld.model.metadata import AdvisedAction, Metadata
+from hashelld.model.agents.metadata import AdvisedAction, Metadata
 from hashelld.model.resource import Agent, Primitive, pairs_of
 from hashelld.model.wording import by_count
 

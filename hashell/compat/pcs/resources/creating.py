@@ -16,7 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.resources import clone_of, stopped_by
 from hashelld.cib.verify.verifier import REMOTE
-from hashelld.model.metadata import Metadata
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, NvPair, Primitive, value_of
 
 

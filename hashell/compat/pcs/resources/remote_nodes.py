@@ -22,7 +22,7 @@ from hashell.compat.pcs.resources.values import put, with_values
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.verifier import REMOTE
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive, value_of
 

@@ -15,7 +15,7 @@ from hashell.compat.pcs.resources import actions, agents
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import Alert
-from hashelld.model.metadata import Metadata
+from hashelld.model.agents.metadata import Metadata
 from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, Tag, pairs_of, value_of, with_value
 
 

@@ -17,9 +17,9 @@ from hashelld.cib.moves import ban
 from hashelld.cib.properties import MAINTENANCE, STOP_ALL
 from hashelld.cib.resources import containers_of, is_device, with_members
 from hashelld.forecast.course import Placement
-from hashelld.model.address import is_address
+from hashelld.model.addresses.floating import address_parameter
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.constraint import Location
-from hashelld.model.floating import address_parameter
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.number import is_number
 from hashelld.model.resource import Group, Primitive

@@ -20,7 +20,7 @@ from hashell.migration.node_files import FilesBySsh
 from hashell.migration.sources import KEEPALIVED, Order, convert, main_file
 from hashell.refusals import refuse
 from hashell.session.session import Session
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 
 
 _DIFFERENCES_SHOWN: Final = 12

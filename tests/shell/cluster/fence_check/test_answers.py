@@ -18,10 +18,10 @@ from hashell.session.session import Session
 from hashell.views.as_json import to_json
 from hashell.views.render import render
 from hashell.views.theme import Theme
-from hashelld.model.abilities import ASSUMED, Abilities
+from hashelld.model.agents.abilities import ASSUMED, Abilities
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DONE, FAILED, FENCING, Incident
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.wire.client import Fenced
 from tests.shell.cluster.frames import in_frame

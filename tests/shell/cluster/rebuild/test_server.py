@@ -15,7 +15,7 @@ from hashell.cluster.rebuild.checks import can_follow, defects, lacking_wal
 from hashell.cluster.rebuild.server import Server, layout_of, replication_of
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import Refused
-from hashelld.model.databases import PAF
+from hashelld.model.agents.databases import PAF
 from tests.databases.postgresql import PROGRAMS
 from tests.labs.waiting import wait_until
 

@@ -26,7 +26,7 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.xml.write import write_xml
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
+from hashelld.model.agents.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.wire import client as wire
 from hashelld.wire.log import Electorate

@@ -17,9 +17,9 @@ from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.cib.view import Stack
 from hashelld.cib.xml.tree import read_tree
+from hashelld.model.agents.unsupported import BUNDLE
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import ResourceId
-from hashelld.model.unsupported import BUNDLE
 from tests.shell.memory import WEB, Shell
 from tests.shell.status.findings import situations
 from tests.shell.status.findings.situations import Scene

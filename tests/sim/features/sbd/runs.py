@@ -6,7 +6,7 @@ from functools import partial
 from typing import Final
 
 from hashelld.core.fencing.pills import CONFIRM_MS, LOOK_MS
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.faults.nemesis import Nemesis

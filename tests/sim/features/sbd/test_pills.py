@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashelld.cib.edit import Put
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.client import AgentAsk, AgentTold, FenceNode, ForceStart, Refused
 from tests.searches import tiered

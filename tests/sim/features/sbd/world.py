@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.edit import Put
 from hashelld.core.events import SbdSeen
-from hashelld.model.device import SBD_AGENT
+from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import AttributeSet, NvPair
 from tests.sim.configuration import device

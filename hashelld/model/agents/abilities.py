@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from hashelld.model.device import FABRIC
+from hashelld.model.agents.device import FABRIC
 
 
 if TYPE_CHECKING:
     # This module imports an XML parser, which a shell that only decodes a status does not need.
-    from hashelld.model.metadata import Metadata
+    from hashelld.model.agents.metadata import Metadata
 
 
 class Abilities(msgspec.Struct, frozen=True, kw_only=True):

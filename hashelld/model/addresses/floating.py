@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.address import is_address
+from hashelld.model.addresses.hosts import is_address
 from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent

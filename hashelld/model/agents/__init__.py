@@ -1,0 +1,1 @@
+"""What is known of resource agents, fencing agents and units: metadata, abilities, output."""
