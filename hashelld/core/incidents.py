@@ -1,7 +1,8 @@
 """This node's copy of the cluster's incidents. Copies that were merged are equal, in whatever order that happened.
 
-The DC notices incidents (core.dc.recorder) and sends them to the other nodes with the state of the cluster. A node
-whose copy still differs after a while sends its own copy to the DC, which merges it and sends back what was missing.
+The DC notices incidents (core.dc.incidents.recorder) and sends them to the other nodes with the state of the cluster. A
+node whose copy still differs after a while sends its own copy to the DC, which merges it and sends back what was
+missing.
 
 An acknowledgement is a record of its own beside its incident, so any node can write one, even without a DC. The output
 of a failure and its cleanup are such records, too: one for each node, resource and operation, which the next one

@@ -292,7 +292,7 @@ class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     digest: str = ""
     """Digest of all incidents that the DC knows."""
     memory: bytes = b""
-    """What the next DC needs to continue the record of incidents (core.dc.recorder)."""
+    """What the next DC needs to continue the record of incidents (core.dc.incidents.recorder)."""
     absences: tuple[Absence, ...] = ()
     number: Number = 0
     """Counts the different pictures of an epoch, from 1."""

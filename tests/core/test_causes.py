@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.cib.edit import Put
 from hashelld.cib.moves import ban
-from hashelld.core.dc.causes import commands_of
+from hashelld.core.dc.incidents.causes import commands_of
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId
 from hashelld.wire.log import Author, Commit
 from tests.build import configuration

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from typing import Final, TypeAlias
 
 from hashelld.core.dc.controller import Controller
-from hashelld.core.dc.pace import CLEANUP_WAIT_MS
+from hashelld.core.dc.plans.pace import CLEANUP_WAIT_MS
 from hashelld.core.dc.summary import Phase
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId, ResourceId

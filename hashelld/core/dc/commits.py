@@ -33,7 +33,7 @@ from hashelld.core.clients.acl import judged, rights_for, told_objections
 from hashelld.core.clients.connections import Origin, too_many
 from hashelld.core.consensus.remotes import changed_kind
 from hashelld.core.consensus.replication import DcReplication
-from hashelld.core.dc.attempts import Attempts
+from hashelld.core.dc.plans.attempts import Attempts
 from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
 from hashelld.core.planning import Job

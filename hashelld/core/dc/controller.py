@@ -21,23 +21,23 @@ import msgspec
 
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core import clean_stops
-from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.disk_wait import DiskWait
 from hashelld.core.dc.down import Down
-from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.fencing.fencing import DcFencing
+from hashelld.core.dc.fencing.takeovers import takeovers_of, unpromised_of
 from hashelld.core.dc.holds import Holds
 from hashelld.core.dc.migration_targets import MigrationTargets
 from hashelld.core.dc.moves import Moves
-from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
+from hashelld.core.dc.nodes.nodes import CANNOT_LEAVE, ClusterNodes
+from hashelld.core.dc.nodes.voters import Voters
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered
-from hashelld.core.dc.pace import Pace
-from hashelld.core.dc.replanning import ReplacedPlans, failure_reason
+from hashelld.core.dc.plans.attempts import Attempts
+from hashelld.core.dc.plans.pace import Pace
+from hashelld.core.dc.plans.replanning import ReplacedPlans, failure_reason
+from hashelld.core.dc.plans.surprises import Reports
 from hashelld.core.dc.summary import Phase, Summary
-from hashelld.core.dc.surprises import Reports
-from hashelld.core.dc.takeovers import takeovers_of, unpromised_of
 from hashelld.core.dc.trials import with_trials
-from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.agent_log import move_notes

@@ -18,15 +18,15 @@ from hashelld.core.dc.cleanups import Cleanups
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.handover import Offers
+from hashelld.core.dc.incidents.recorder import Recorder
 from hashelld.core.dc.moves import Moves
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
+from hashelld.core.dc.nodes.quorum_changes import QuorumChanges
+from hashelld.core.dc.nodes.voters import Voters
 from hashelld.core.dc.pictures.sender import PictureSender
-from hashelld.core.dc.quorum_changes import QuorumChanges
-from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.restart_stops import RestartStops
 from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.tickets.office import TicketOffice
-from hashelld.core.dc.voters import Voters
 from hashelld.core.dc.waits import Waits
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.core.dc.nodes import COMMITTED, ClusterNodes
+from hashelld.core.dc.nodes.nodes import COMMITTED, ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import Millis, NodeId

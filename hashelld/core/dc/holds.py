@@ -13,7 +13,7 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import LOST, OPTION, holding, marks_of, with_holds_of, with_marks, without_scores
 from hashelld.cib.resources import effective_agent
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind

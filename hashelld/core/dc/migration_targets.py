@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import is_in_maintenance
-from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
+from hashelld.core.dc.nodes.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action

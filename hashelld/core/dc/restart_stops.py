@@ -18,7 +18,7 @@ from hashelld.cib.edit import Put
 from hashelld.cib.moves import node_of, placed_as
 from hashelld.cib.resources import is_to_stop, with_members
 from hashelld.cib.restarts import ending_edits, is_restart_stop
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.constraint import Location
 from hashelld.model.history import NodeStatus, OpStatus

@@ -11,7 +11,7 @@ from hashelld.cib.properties import properties
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.new_arbiters import refusal_before_dc
-from hashelld.core.dc.locks import release
+from hashelld.core.dc.nodes.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked

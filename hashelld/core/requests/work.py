@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
+from hashelld.core.dc.fencing.takeovers import Waiting, is_replaceable, takeover
 from hashelld.core.dc.summary import Summary
-from hashelld.core.dc.takeovers import Waiting, is_replaceable, takeover
 from hashelld.core.membership.presence import Presence
 from hashelld.core.requests.unknown import is_told
 from hashelld.model.ids import Millis, NodeId

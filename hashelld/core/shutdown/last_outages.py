@@ -12,11 +12,11 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.core import clean_stops
-from hashelld.core.dc.causes import WITHOUT_DC, Cause
-from hashelld.core.dc.incident_log import IncidentLog
-from hashelld.core.dc.outages import Outages
-from hashelld.core.dc.recorder import decoded_memory
-from hashelld.core.dc.results import Results
+from hashelld.core.dc.incidents.causes import WITHOUT_DC, Cause
+from hashelld.core.dc.incidents.log import IncidentLog
+from hashelld.core.dc.incidents.outages import Outages
+from hashelld.core.dc.incidents.recorder import decoded_memory
+from hashelld.core.dc.incidents.results import Results
 from hashelld.core.dc.services import Change, change_by, nature_of
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.table import StatusTable

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import WAIT, Wait
-from hashelld.core.dc.nodes import CANNOT_LEAVE
+from hashelld.core.dc.nodes.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import FALL_SILENT, Exit
 from hashelld.core.log import LEFT

@@ -22,8 +22,8 @@ from tests.check.mutants.trial import Trial
 
 SOURCES: Final = (
     "hashelld/core/consensus/*.py",
-    "hashelld/core/dc/fencing.py",
-    "hashelld/core/dc/voters.py",
+    "hashelld/core/dc/fencing/fencing.py",
+    "hashelld/core/dc/nodes/voters.py",
     "hashelld/core/fencing/*.py",
     "hashelld/core/log.py",
     "hashelld/core/message_checks.py",

@@ -6,10 +6,10 @@ from itertools import count
 from typing import Any
 
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.fencing.fencing import DcFencing
 from hashelld.core.dc.handover import Offers
-from hashelld.core.dc.nodes import ClusterNodes
-from hashelld.core.dc.voters import Voters
+from hashelld.core.dc.nodes.nodes import ClusterNodes
+from hashelld.core.dc.nodes.voters import Voters
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.model.action import Action, ActionKind

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from hashelld.core.dc.recorder import Memory, decoded_memory
+from hashelld.core.dc.incidents.recorder import Memory, decoded_memory
 from hashelld.wire.peer import Envelope, PictureChange, Report
 from tests.sim.checks.violation import Violation
 

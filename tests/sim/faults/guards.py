@@ -21,7 +21,7 @@ from hashelld.core import transition
 from hashelld.core.attributes.own import OwnAttributes
 from hashelld.core.consensus.disk_sectors import Sectors
 from hashelld.core.dc.disk_wait import DiskWait
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.effects import Effect, Stored
 from hashelld.core.events import MessageHeard

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 import pytest
 
-from hashelld.core.dc.pace import SLOW_ACTION_MS
+from hashelld.core.dc.plans.pace import SLOW_ACTION_MS
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import Cleanup
 from hashelld.wire.self_check import AGENT

@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.cib.edit import Delete, Put
-from hashelld.core.dc.attempts import HOLD_MS
+from hashelld.core.dc.plans.attempts import HOLD_MS
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import Committed, Conflict, GetCib, SetAttribute
 from tests.sim.configuration import mark, primitive, with_attribute, with_target_role

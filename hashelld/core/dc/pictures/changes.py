@@ -8,10 +8,10 @@ import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.causes import Causes
+from hashelld.core.dc.incidents.causes import Causes
+from hashelld.core.dc.incidents.recorder import Memory
+from hashelld.core.dc.incidents.results import Bookmark
 from hashelld.core.dc.pictures.news import MemoryChange, NodeChange
-from hashelld.core.dc.recorder import Memory
-from hashelld.core.dc.results import Bookmark
 from hashelld.core.dc.services import Service
 from hashelld.core.statuses.comparison import change_between, changed_values
 from hashelld.core.statuses.table import StatusTable

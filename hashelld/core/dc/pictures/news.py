@@ -5,8 +5,8 @@ from __future__ import annotations
 import msgspec
 
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.causes import Causes
-from hashelld.core.dc.results import Bookmark
+from hashelld.core.dc.incidents.causes import Causes
+from hashelld.core.dc.incidents.results import Bookmark
 from hashelld.core.dc.services import Service
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident

@@ -12,9 +12,9 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.view import NodeView
+from hashelld.core.dc.incidents.recorder import Recorder
 from hashelld.core.dc.pictures.changes import MemoryChanges, NodeChanges, TableOf
 from hashelld.core.dc.pictures.news import News, NodeChange, fields_of
-from hashelld.core.dc.recorder import Recorder
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.comparison import changed_values
 from hashelld.model.ids import Millis, NodeId

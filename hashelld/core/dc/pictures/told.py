@@ -9,8 +9,8 @@ import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
+from hashelld.core.dc.incidents.recorder import Memory, decoded_memory
 from hashelld.core.dc.pictures.news import MemoryChange, News, NodeChange, fields_of, summary_of
-from hashelld.core.dc.recorder import Memory, decoded_memory
 from hashelld.core.statuses.table import StatusTable
 from hashelld.model.ids import NO_EPOCH, Epoch, NodeId
 from hashelld.wire.peer import Picture, PictureChange

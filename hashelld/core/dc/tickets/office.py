@@ -13,7 +13,7 @@ from typing import Final
 
 from hashelld.cib.view import EXPIRED, REBOOTED, UNCONFIRMED, TicketState
 from hashelld.core.clients.connections import Origin
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.core.tickets.changes import changed, excess_of, expires_ms, flaw_of, lapsed, told_change, told_lapse
 from hashelld.model.ids import Millis, NodeId, Version

@@ -7,7 +7,7 @@ from random import Random
 from typing import Final
 
 from hashelld.cib.edit import Delete
-from hashelld.core.dc.quorum_changes import READY_MS
+from hashelld.core.dc.nodes.quorum_changes import READY_MS
 from hashelld.model.ids import Millis
 from hashelld.wire.client import ChangeQuorum
 from tests.sim.checks.convergence import calm, converge

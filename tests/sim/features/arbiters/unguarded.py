@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.core.dc import quorum_changes
+from hashelld.core.dc.nodes import quorum_changes
 from hashelld.core.state import NodeState
 from hashelld.takeover import electorate
 from hashelld.wire.client import ChangeQuorum

@@ -10,7 +10,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core import node
 from hashelld.core.consensus.first_entries import founding_by
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashelld.core.dc.results import in_order
+from hashelld.core.dc.incidents.results import in_order
 from hashelld.model.history import ActionResult
 
 

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.dc.services import keeps_apart
 from hashelld.core.load import Limits
 from hashelld.core.settings import AGAIN_MAX_MS

@@ -11,7 +11,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.lrm.lrm import CHANGING, Lrm
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import RELOADS

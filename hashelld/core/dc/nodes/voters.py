@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.remotes import hindrance
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.log import members_of
 from hashelld.core.quorum.electorate import with_joined
 from hashelld.core.state import NodeState

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.fabric import FabricPaths
+from hashelld.core.dc.nodes.fabric import FabricPaths
 from hashelld.core.log import LEFT, advance
 from hashelld.model.agents.device import DIGESTS_ALL, UNFENCED
 from hashelld.model.history import NodeStatus

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashelld.core.dc.incident_log import IncidentLog
+from hashelld.core.dc.incidents.log import IncidentLog
 from hashelld.core.incidents import OF_A_KIND_MAX
 from hashelld.model.incident import OUTAGE, Incident
 from tests.core.alone import Alone

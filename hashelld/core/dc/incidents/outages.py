@@ -28,8 +28,8 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import with_needed
 from hashelld.cib.resources import with_members
-from hashelld.core.dc.causes import Cause
-from hashelld.core.dc.incident_log import IncidentLog
+from hashelld.core.dc.incidents.causes import Cause
+from hashelld.core.dc.incidents.log import IncidentLog
 from hashelld.core.dc.services import Gap, Nature, Service, Services, company_of, nature_of
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import (

@@ -19,13 +19,13 @@ from msgspec.structs import replace
 from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
 from hashelld.core import clean_stops
-from hashelld.core.dc.causes import FOUND_STOPPED, WITHOUT_DC, Cause, Causes, commands_of, is_in_standby
-from hashelld.core.dc.fencing import DcFencing
-from hashelld.core.dc.incident_log import IncidentLog
+from hashelld.core.dc.fencing.fencing import DcFencing
+from hashelld.core.dc.incidents.causes import FOUND_STOPPED, WITHOUT_DC, Cause, Causes, commands_of, is_in_standby
+from hashelld.core.dc.incidents.log import IncidentLog
+from hashelld.core.dc.incidents.outages import Outages
+from hashelld.core.dc.incidents.redefinitions import Redefinitions
+from hashelld.core.dc.incidents.results import Bookmark, Known, Results
 from hashelld.core.dc.orders import Orders
-from hashelld.core.dc.outages import Outages
-from hashelld.core.dc.redefinitions import Redefinitions
-from hashelld.core.dc.results import Bookmark, Known, Results
 from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_by, is_result, nature_of
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY

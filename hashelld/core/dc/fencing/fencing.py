@@ -31,8 +31,8 @@ from msgspec.structs import replace
 
 from hashelld.agents.fence import PLUG
 from hashelld.cib.properties import properties
+from hashelld.core.dc.fencing.survivors import Survivors
 from hashelld.core.dc.handover import Wait
-from hashelld.core.dc.survivors import Survivors
 from hashelld.core.effects import Level
 from hashelld.core.fencing.failed_stops import count_fencing, stays_off
 from hashelld.core.fencing.requests import FencingDone
@@ -51,7 +51,7 @@ from hashelld.wire.log import Entry, PathChange, PathState
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from hashelld.core.dc.nodes import ClusterNodes
+    from hashelld.core.dc.nodes.nodes import ClusterNodes
     from hashelld.core.fencing.fencer import Fencer
     from hashelld.core.state import NodeState
     from hashelld.wire.fencing import StopFencings

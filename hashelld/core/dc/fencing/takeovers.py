@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
-from hashelld.core.dc.nodes import ClusterNodes
-from hashelld.core.dc.survivors import Survivors
+from hashelld.core.dc.fencing.survivors import Survivors
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId

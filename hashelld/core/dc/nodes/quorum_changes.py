@@ -21,8 +21,8 @@ from hashelld.cib.properties import properties
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.new_arbiters import arbiter_awaits, disk_awaits, refusal_of_dc
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.dc.nodes import ClusterNodes
-from hashelld.core.dc.voters import Voters
+from hashelld.core.dc.nodes.nodes import ClusterNodes
+from hashelld.core.dc.nodes.voters import Voters
 from hashelld.core.quorum.electorate import is_pair_without_mode, told_change, told_consequence
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version

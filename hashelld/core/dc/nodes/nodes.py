@@ -25,12 +25,12 @@ from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
-from hashelld.core.dc.fabric import FabricPaths
 from hashelld.core.dc.handover import RECHECK_FACTOR, Offers, Successors, Wait
-from hashelld.core.dc.latecomers import Latecomers
-from hashelld.core.dc.locks import with_locks
+from hashelld.core.dc.nodes.fabric import FabricPaths
+from hashelld.core.dc.nodes.latecomers import Latecomers
+from hashelld.core.dc.nodes.locks import with_locks
+from hashelld.core.dc.nodes.rejoin import Rejoins
 from hashelld.core.dc.orders import Orders
-from hashelld.core.dc.rejoin import Rejoins
 from hashelld.core.dc.reprobes import Reprobes
 from hashelld.core.effects import Level
 from hashelld.core.fencing.agents import FenceAgents

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.planning import Job
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.cib.document import Cib
-from hashelld.core.dc.causes import Cause, Causes
+from hashelld.core.dc.incidents.causes import Cause, Causes
 from hashelld.model.action import Action, ActionKind
 
 

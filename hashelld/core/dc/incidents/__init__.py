@@ -1,0 +1,1 @@
+"""The DC's record of failures, fencings and outages, with their causes."""

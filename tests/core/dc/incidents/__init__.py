@@ -1,0 +1,1 @@
+"""The DC's record of incidents."""

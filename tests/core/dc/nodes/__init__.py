@@ -1,0 +1,1 @@
+"""Joins, votes and access to storage, on the DC."""
