@@ -27,7 +27,7 @@ from hashelld.core.lrm.held import HeldPrimaries
 from hashelld.core.lrm.hidden_parameters import with_secrets
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
-from hashelld.core.lrm.stop_all import StopAll
+from hashelld.core.lrm.without_dc.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
 from hashelld.core.networks.watch import NetworkWatch
 from hashelld.core.numbering import Numbering

@@ -16,8 +16,8 @@ import msgspec
 
 from hashelld.cib.view import NodeView
 from hashelld.core.load import is_limited
-from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.member import is_cleanup
+from hashelld.core.lrm.monitors.first_run import first_delay_ms
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
 from hashelld.core.transition import ENDING, TransitionRun

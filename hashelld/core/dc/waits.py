@@ -16,7 +16,7 @@ from hashelld.cib.properties import properties
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.controller import Controller
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.lrm.first_run import first_delay_ms
+from hashelld.core.lrm.monitors.first_run import first_delay_ms
 from hashelld.core.state import NodeState
 from hashelld.model.action import ActionKind
 from hashelld.model.agents.units import FOLLOWS_UNIT

@@ -18,11 +18,11 @@ from hashelld.cib.relations import with_needed
 from hashelld.cib.resources import provided_path
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.monitors.watches import Watches
 from hashelld.core.lrm.queues import resource_of
 from hashelld.core.lrm.started import Started
+from hashelld.core.lrm.stops.units import UnitStops
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked
-from hashelld.core.lrm.unit_stops import UnitStops
-from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
 from hashelld.model.agents.units import unit_name
 from hashelld.model.dead_disks import LASTING_FOR_STOP_MS, LOOK_PAUSE_MS, ErrorSeries, is_for_logs

@@ -10,11 +10,11 @@ from hashelld.agents.no_answer import NoAnswer
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.dead_disks import DeadDisks
 from hashelld.core.lrm.meanings import Evidence, Knew, Meaning, Outcome, Task, meaning
+from hashelld.core.lrm.monitors.watches import Watches
 from hashelld.core.lrm.queues import Job, resource_of
 from hashelld.core.lrm.results import MERELY_TOLD
 from hashelld.core.lrm.started import Started
 from hashelld.core.lrm.unasked import Unasked, is_overdue, why_unasked
-from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
 from hashelld.model.agents.unasked import REFUSAL
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED

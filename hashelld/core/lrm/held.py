@@ -22,7 +22,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.effects import KillAgent, RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.own_plans import OwnPlans
+from hashelld.core.lrm.without_dc.plans import OwnPlans
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.agents.databases import POSTGRESQL

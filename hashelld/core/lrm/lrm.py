@@ -25,11 +25,13 @@ from hashelld.core.lrm.crash_loops import CrashLoops
 from hashelld.core.lrm.dead_disks import DeadDisks
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.evidence import Judge
-from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
-from hashelld.core.lrm.late import LateMonitors
 from hashelld.core.lrm.meanings import Meaning
-from hashelld.core.lrm.proofs import Proofs, notes_of_freed
+from hashelld.core.lrm.monitors.first_run import first_delay_ms
+from hashelld.core.lrm.monitors.late import LateMonitors
+from hashelld.core.lrm.monitors.restoring import note_restored, with_terms
+from hashelld.core.lrm.monitors.tolerance import tolerated
+from hashelld.core.lrm.monitors.watches import DEAD_MS
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -41,7 +43,6 @@ from hashelld.core.lrm.queues import (
     StatusChanged,
     resource_of,
 )
-from hashelld.core.lrm.restoring import note_restored, with_terms
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
     UNRECORDED,
@@ -57,12 +58,11 @@ from hashelld.core.lrm.results import (
 )
 from hashelld.core.lrm.schedule import Schedule
 from hashelld.core.lrm.scripts import Scripts
-from hashelld.core.lrm.stop_repeats import StopRepeats
-from hashelld.core.lrm.tolerance import tolerated
+from hashelld.core.lrm.stops.proofs import Proofs, notes_of_freed
+from hashelld.core.lrm.stops.repeats import StopRepeats
+from hashelld.core.lrm.stops.units import UnitStops, as_one_run, continued, within_limit
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe
 from hashelld.core.lrm.unit_journals import UnitJournals
-from hashelld.core.lrm.unit_stops import UnitStops, as_one_run, continued, within_limit
-from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind

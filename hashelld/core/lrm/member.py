@@ -12,7 +12,7 @@ from hashelld.core.incidents import Comparison
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.reports import Reports
-from hashelld.core.lrm.stop_all import StopAll
+from hashelld.core.lrm.without_dc.stop_all import StopAll
 from hashelld.core.repeats import UNSENT, Unanswered
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind

@@ -5,8 +5,9 @@ from __future__ import annotations
 import msgspec
 
 from hashelld.core.effects import KillAgent
-from hashelld.core.lrm.first_run import AWAITED_MAX_MS
 from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.monitors.first_run import AWAITED_MAX_MS
+from hashelld.core.lrm.monitors.watches import Watches
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -25,7 +26,6 @@ from hashelld.core.lrm.results import (
     local_result,
     result_of,
 )
-from hashelld.core.lrm.watches import Watches
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.differences import Operation

@@ -8,7 +8,7 @@ from hashell.errors import Failed, Refused
 from hashell.outcomes import CRITICAL, WARNING, StatusReport
 from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
-from hashelld.core.lrm.own_plans import EARLIER_TRIES_MAX
+from hashelld.core.lrm.without_dc.plans import EARLIER_TRIES_MAX
 from hashelld.core.settings import Watchdog
 from hashelld.wire import work
 from hashelld.wire.client import AgentAsk, AgentTold

@@ -23,10 +23,10 @@ from hashelld.core.effects import Level, MountProof, Note, Proof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.agent_log import SHOWN_LINES_MAX
 from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.monitors.watches import Watches
 from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.core.lrm.results import result_of_agent
-from hashelld.core.lrm.stop_repeats import StopRepeats
-from hashelld.core.lrm.watches import Watches
+from hashelld.core.lrm.stops.repeats import StopRepeats
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
 from hashelld.model.ids import Millis, ResourceId, without_number

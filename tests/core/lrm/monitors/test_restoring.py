@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.agents.signs import AddressSign
 from hashelld.core.effects import RunAgent
-from hashelld.core.lrm.restoring import RESTORE_TRIES_MAX, RESTORED_WITHIN_MS
+from hashelld.core.lrm.monitors.restoring import RESTORE_TRIES_MAX, RESTORED_WITHIN_MS
 from hashelld.model.addresses.floating import ADDRESS, RESTORE, RESTORED, WAITS_UNTIL, Restore
 from hashelld.model.history import OCF_NOT_RUNNING
 from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch

@@ -11,7 +11,7 @@ from typing import Final
 
 from hashelld.core.backoff import backoff_ms
 from hashelld.core.lrm.history import OperationHistory
-from hashelld.core.lrm.watches import DEAD_MS
+from hashelld.core.lrm.monitors.watches import DEAD_MS
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, ResourceId

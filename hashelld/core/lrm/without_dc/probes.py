@@ -14,7 +14,7 @@ from hashelld.policy.no_quorum import all_probes
 if TYPE_CHECKING:
     from hashelld.cib.document import Cib
     from hashelld.core.lrm.lrm import Lrm
-    from hashelld.core.lrm.own_plans import OwnPlans
+    from hashelld.core.lrm.without_dc.plans import OwnPlans
     from hashelld.core.state import NodeState
     from hashelld.model.action import Action
 

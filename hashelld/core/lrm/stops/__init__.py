@@ -1,0 +1,1 @@
+"""Stops that go wrong: proofs by processes, repeats, and limits for units."""

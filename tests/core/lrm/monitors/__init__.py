@@ -1,0 +1,1 @@
+"""Recurring monitors, and the signs of life between them."""

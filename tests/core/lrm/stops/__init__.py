@@ -1,0 +1,1 @@
+"""The proofs that a resource has stopped."""
