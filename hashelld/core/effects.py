@@ -393,7 +393,7 @@ class Level(Enum):
 
 
 class Note(msgspec.Struct, frozen=True):
-    """Log this event. `core.log_events` lists the names with their meaning."""
+    """Log this event. `core.log_lines.events` lists the names with their meaning."""
 
     event: str
     fields: dict[str, object] = {}

@@ -17,7 +17,7 @@ from hashelld.core.absences import Absences
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
 from hashelld.core.incidents import Incidents
 from hashelld.core.log import Log, members_of
-from hashelld.core.log_events import MESSAGES
+from hashelld.core.log_lines.events import MESSAGES
 from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.off_nodes import OffNodes
 from hashelld.core.planning import UNBOUNDED, Planning
@@ -354,7 +354,7 @@ class NodeState:
         self._effects.extend(effects)
 
     def note(self, event: str, level: Level | None = None, /, **fields: object) -> None:
-        """Log an event of core.log_events, at its usual level unless one is given."""
+        """Log an event of core.log_lines.events, at its usual level unless one is given."""
         usual, _ = MESSAGES.get(event, (Level.INFO, ""))
         self._effects.append(Note(event, fields, usual if level is None else level))
 

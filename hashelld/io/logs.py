@@ -16,8 +16,8 @@ import msgspec
 
 from hashelld.config.limits import LINE_BYTES_MAX, LINES_KEPT
 from hashelld.core.effects import Level, Note
-from hashelld.core.log_events import MESSAGES as CORE_MESSAGES
-from hashelld.core.log_sentences import sentence_of
+from hashelld.core.log_lines.events import MESSAGES as CORE_MESSAGES
+from hashelld.core.log_lines.sentences import sentence_of
 from hashelld.core.settings import NOWAYOUT
 from hashelld.io.journald import Journald
 from hashelld.io.log_file import LogFile
@@ -81,7 +81,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "io.self-fence": (Level.ERROR, "the watchdog stops this node, for the given reason"),
     "io.exit": (Level.INFO, "the daemon exits"),
 }
-"""The log events of hashelld.io. Those of the core are in core.log_events."""
+"""The log events of hashelld.io. Those of the core are in core.log_lines.events."""
 
 
 class Form(Enum):

@@ -12,8 +12,8 @@ import hashelld
 from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
 from hashelld.core.effects import Note
-from hashelld.core.log_events import MESSAGES
-from hashelld.core.log_sentences import SENTENCES, sentence_of
+from hashelld.core.log_lines.events import MESSAGES
+from hashelld.core.log_lines.sentences import SENTENCES, sentence_of
 from hashelld.io.logs import MESSAGES as IO_MESSAGES
 from tests.sim.checks.convergence import converge
 from tests.sim.scenarios.role_steps import add_database, promote

@@ -6,9 +6,9 @@ import msgspec
 import pytest
 
 from hashelld.cib.view import ClusterView
-from hashelld.core.load import Limits
-from hashelld.core.relations import Relations
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.load import Limits
+from hashelld.core.transitions.relations import Relations
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition

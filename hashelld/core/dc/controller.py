@@ -45,9 +45,9 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP, CONFIRMED, REFRESH
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
-from hashelld.core.relations import Relations
 from hashelld.core.state import NodeState
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.relations import Relations
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId

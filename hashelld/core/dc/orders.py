@@ -15,12 +15,12 @@ from typing import TypeVar
 import msgspec
 
 from hashelld.cib.view import NodeView
-from hashelld.core.load import is_limited
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.monitors.first_run import first_delay_ms
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
-from hashelld.core.transition import ENDING, TransitionRun
+from hashelld.core.transitions.load import is_limited
+from hashelld.core.transitions.transition import ENDING, TransitionRun
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.agents.unasked import UNANSWERED, is_not_run
 from hashelld.model.history import OCF_FAILED_PROMOTED, STARTS, ActionResult, OpStatus

@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
-from hashelld.core.transition import ENDING
+from hashelld.core.transitions.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.agents.unasked import MARKS, TRIAL
 from hashelld.model.history import STARTS

@@ -20,7 +20,7 @@ from hashelld.agents.kinds import Invocation
 from hashelld.core import effects
 from hashelld.core.effects import Note
 from hashelld.core.events import AgentEnded
-from hashelld.core.log_events import MESSAGES
+from hashelld.core.log_lines.events import MESSAGES
 from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId, ResourceId

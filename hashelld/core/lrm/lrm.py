@@ -17,7 +17,7 @@ from hashelld.agents.systemd import is_at_work
 from hashelld.cib.document import Cib
 from hashelld.core.effects import Level, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
-from hashelld.core.log_events import MESSAGES
+from hashelld.core.log_lines.events import MESSAGES
 from hashelld.core.lrm.advice import Advice
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
@@ -64,7 +64,7 @@ from hashelld.core.lrm.stops.units import UnitStops, as_one_run, continued, with
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe
 from hashelld.core.lrm.unit_journals import UnitJournals
 from hashelld.core.settings import Settings
-from hashelld.core.transition import ENDING
+from hashelld.core.transitions.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.agents.unasked import TRIAL, not_run
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK, ActionResult, NodeStatus, OpStatus

@@ -19,7 +19,7 @@ from hashelld.core.lrm.queues import Job, resource_of
 from hashelld.core.lrm.results import RELOADS
 from hashelld.core.lrm.stop_terms import ConfiguredTerms
 from hashelld.core.statuses.table import StatusTable
-from hashelld.core.transition import ENDING
+from hashelld.core.transitions.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.agents.metadata import ADVISED
 from hashelld.model.agents.units import FOLLOWS_UNIT

@@ -1,7 +1,7 @@
 """Finds the resources whose place changes because of others with which no constraint links them.
 
 A resource that was not probed yet seems to put no load on its node. So these changes may be mistakes until all probes
-have ended (`hashelld.core.relations`).
+have ended (`hashelld.core.transitions.relations`).
 """
 
 from __future__ import annotations

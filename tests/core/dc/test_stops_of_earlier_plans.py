@@ -6,9 +6,9 @@ import pytest
 
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.dc.orders import Ordered, Orders
-from hashelld.core.load import Limits
-from hashelld.core.relations import Relations
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.load import Limits
+from hashelld.core.transitions.relations import Relations
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.history import NodeStatus, StopTerms
 from hashelld.model.ids import ResourceId
 from hashelld.policy.graph import Transition

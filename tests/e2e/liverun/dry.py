@@ -18,12 +18,12 @@ from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.orders import Ordered, Orders
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
-from hashelld.core.relations import Relations
 from hashelld.core.settings import Settings
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.load import Limits
+from hashelld.core.transitions.relations import Relations
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NodeId, ResourceId

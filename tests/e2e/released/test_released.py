@@ -19,7 +19,7 @@ from hashell.cluster.config_files import Token
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.controller import Summary
 from hashelld.core.effects import Remembered
-from hashelld.core.log_events import MESSAGES
+from hashelld.core.log_lines.events import MESSAGES
 from hashelld.wire.client import Ask, Tell
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope

@@ -17,7 +17,6 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
-from hashelld.core import transition
 from hashelld.core.attributes.own import OwnAttributes
 from hashelld.core.consensus.disk_sectors import Sectors
 from hashelld.core.dc.disk_wait import DiskWait
@@ -38,6 +37,7 @@ from hashelld.core.node import Node
 from hashelld.core.outbox import Outbox
 from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.state import NodeState
+from hashelld.core.transitions import transition
 from hashelld.model.action import Action
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.policy.history.migrations import Migrating

@@ -14,7 +14,7 @@ from hashell.session.session import Session
 from hashell.status.changes import Changes
 from hashelld.core.effects import Level, Note
 from hashelld.core.events import Terminate
-from hashelld.core.log_sentences import sentence_of
+from hashelld.core.log_lines.sentences import sentence_of
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import LOST
 from tests.sim.checks.witness import SimClient

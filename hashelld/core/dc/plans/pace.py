@@ -9,10 +9,10 @@ from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.dc.services import keeps_apart
-from hashelld.core.load import Limits
 from hashelld.core.settings import AGAIN_MAX_MS
 from hashelld.core.state import NodeState
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.load import Limits
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.ids import LONG_AGO_MS, Millis
 from hashelld.policy.settings import settings_of

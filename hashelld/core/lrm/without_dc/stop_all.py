@@ -15,13 +15,13 @@ import msgspec
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core import clean_stops
 from hashelld.core.effects import Effect
-from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LOCAL, OrderDone, OrderKey, StatusChanged, resource_of
 from hashelld.core.lrm.without_dc.plans import OwnPlans
 from hashelld.core.lrm.without_dc.probes import OwnProbes
 from hashelld.core.state import NodeState
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transitions.load import Limits
+from hashelld.core.transitions.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.agents.unasked import is_not_run
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus

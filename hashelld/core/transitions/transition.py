@@ -13,8 +13,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, place_of
-from hashelld.core.relations import Lock, Relations
+from hashelld.core.transitions.load import Key, Limits, Load, Place, is_limited, key_of, place_of
+from hashelld.core.transitions.relations import Lock, Relations
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.agents.device import FENCING_DEVICE
 from hashelld.model.agents.unasked import TRIAL
