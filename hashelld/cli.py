@@ -19,10 +19,10 @@ from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.effects import Level
 from hashelld.core.settings import NOWAYOUT, SUPERVISOR
-from hashelld.io import keys
 from hashelld.io.agents.sbd import SbdWatch
-from hashelld.io.keys import KeyFileError
-from hashelld.io.logs import Form
+from hashelld.io.logs.logs import Form
+from hashelld.io.peers import keys
+from hashelld.io.peers.keys import KeyFileError
 from hashelld.io.systemd import config_exit_code, template_text, unit_text
 from hashelld.io.watchdog import has_nowayout
 from hashelld.model.duration import format_duration

@@ -207,7 +207,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               Unit.BYTES),
         Limit("hashelld.cib.xml.tree.LENGTH_MAX", "A text in XML", "The XML is refused.", Unit.BYTES),
         Limit("hashelld.cib.xml.tree.ELEMENTS_MAX", "Elements in XML", "The XML is refused."),
-        Limit("hashelld.io.keys._FILE_BYTES_MAX", "A key file", "The file is refused.", Unit.BYTES),
+        Limit("hashelld.io.peers.keys._FILE_BYTES_MAX", "A key file", "The file is refused.", Unit.BYTES),
         Limit("hashell.cluster.recipes.facts.BYTES_MAX", "A server's file that a recipe checks",
               "That point is reported as not checked.", Unit.BYTES),
     ),

@@ -16,11 +16,11 @@ from hashelld.core.settings import DEVICE
 from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import AgentFiles
 from hashelld.io.calls import file_wait_ms
-from hashelld.io.clients import SocketTaken
+from hashelld.io.clients.clients import SocketTaken
 from hashelld.io.clock import Clock
-from hashelld.io.journald import Journald, leads_to_journal
-from hashelld.io.log_file import LogFile
-from hashelld.io.logs import Form, Log
+from hashelld.io.logs.file import LogFile
+from hashelld.io.logs.journald import Journald, leads_to_journal
+from hashelld.io.logs.logs import Form, Log
 from hashelld.io.loop import run
 from hashelld.io.plans.child import BoundedPlanning, patience_for
 from hashelld.io.store import StoreUnusable

@@ -34,11 +34,11 @@ from hashelld.core.events import (
 )
 from hashelld.core.outbox import Outbox
 from hashelld.core.settings import Settings
+from hashelld.io.clients.readers import Readers
 from hashelld.io.clock import Clock
-from hashelld.io.logs import Log
+from hashelld.io.logs.logs import Log
+from hashelld.io.peers.sockets import Opened
 from hashelld.io.privileges import return_memory, settle_memory, settle_process
-from hashelld.io.readers import Readers
-from hashelld.io.sockets import Opened
 from hashelld.io.systemd import notify
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.world import Draw, World

@@ -17,7 +17,7 @@ from hashelld.config.values import DaemonConfig
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.state_folder import SYSTEM, open_state_folder
 from hashelld.io.calls import Call, Calls
-from hashelld.io.clients import ClientSocket, SocketTaken, listen_at
+from hashelld.io.clients.clients import ClientSocket, SocketTaken, listen_at
 from hashelld.model.ids import Millis
 
 

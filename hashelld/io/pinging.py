@@ -16,7 +16,7 @@ from typing import Final
 
 from hashelld.core.events import PingAnswered
 from hashelld.io.addresses.announce import take_only
-from hashelld.io.own_addresses import source_to
+from hashelld.io.peers.own_addresses import source_to
 from hashelld.model.ids import Millis
 
 

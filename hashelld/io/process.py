@@ -22,16 +22,16 @@ from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.io.addresses import overlooked
 from hashelld.io.agents.hanging import Hanging, changed_by
+from hashelld.io.agents.journal import Journal, members, signal_group
 from hashelld.io.agents.launching import Launch, Launcher
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.secrets import Secrets
 from hashelld.io.agents.survivors import Survivors
 from hashelld.io.agents.unprivileged import Accounts
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.agents.watching import watch
 from hashelld.io.calls import Calls
-from hashelld.io.journal import Journal, members, signal_group
-from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
 from hashelld.model.secrecy.references import SECRETS_DIR, Told
 from hashelld.wire.started import SeenMount, SeenProcess

@@ -16,9 +16,9 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import POLL_MS_HIGHEST
+from hashelld.io.agents.journal import NODE_VARIABLE, has_variable, processes
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.clock import Clock
-from hashelld.io.journal import NODE_VARIABLE, has_variable, processes
 from hashelld.io.privileges import end_with_parent, gather_orphans, raise_priority
 from hashelld.io.watchdog import PETS_IN_TIMEOUT
 from hashelld.model.ids import Millis

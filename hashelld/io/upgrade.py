@@ -17,10 +17,10 @@ from hashelld import __version__
 from hashelld.config.limits import DATAGRAMS_PER_TURN_MAX
 from hashelld.config.reading import text_in
 from hashelld.config.values import DaemonConfig
-from hashelld.io import keys
-from hashelld.io.beats import unpack
 from hashelld.io.clock import Clock
-from hashelld.io.datagrams import arrived, receiver
+from hashelld.io.peers import keys
+from hashelld.io.peers.beats import unpack
+from hashelld.io.peers.datagrams import arrived, receiver
 from hashelld.io.store import FILE_NAME
 from hashelld.model.ids import NodeId
 from hashelld.wire.features import refusal_text

@@ -52,11 +52,12 @@ from hashelld.core.effects import (
     WatchNetworks,
 )
 from hashelld.core.events import Event
-from hashelld.io import keys
 from hashelld.io.addresses.announce import announce
 from hashelld.io.addresses.runs import Addresses
+from hashelld.io.agents.journal import Journal
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.sbd import SbdWatch
+from hashelld.io.agents.secrets import Secrets
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.start_records import inherit_started, is_first_since_boot, keep_started
@@ -71,26 +72,25 @@ from hashelld.io.agents.state_folder import (
     open_state_folder,
     started_devices,
 )
-from hashelld.io.beats import BeatThread
 from hashelld.io.calls import Call, Calls, file_wait_ms
-from hashelld.io.clients import ClientSocket, SocketTaken
+from hashelld.io.clients.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.disk_watch import Broken, DiskWatch
 from hashelld.io.inbox import Inbox
-from hashelld.io.journal import Journal
-from hashelld.io.key_changes import KeyChanges, Keys
-from hashelld.io.logs import MESSAGES, Log
+from hashelld.io.logs.logs import MESSAGES, Log
 from hashelld.io.networks.watcher import Watcher
-from hashelld.io.own_addresses import OwnAddresses
 from hashelld.io.own_files import OwnFiles
+from hashelld.io.peers import keys
+from hashelld.io.peers.beats import BeatThread
+from hashelld.io.peers.key_changes import KeyChanges, Keys
+from hashelld.io.peers.own_addresses import OwnAddresses
+from hashelld.io.peers.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.pinging import Pinger
 from hashelld.io.privileges import lock_memory, raise_threads, share_interpreter
 from hashelld.io.process import Processes
 from hashelld.io.qdisk import QuorumDisk
-from hashelld.io.secrets import Secrets
 from hashelld.io.self_check.checker import Checker
 from hashelld.io.self_check.files import Files
-from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
 from hashelld.io.stored.disk_errors import failure_text, is_disk_error
 from hashelld.io.upgrade import note_version

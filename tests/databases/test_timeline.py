@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.core.effects import Level, Note
-from hashelld.io.logs import format_note
+from hashelld.io.logs.logs import format_note
 from tests.databases.judge import Write
 from tests.databases.timeline import timeline
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io import keys
+from hashelld.io.peers import keys
 
 
 pytestmark = pytest.mark.gate

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.keys import load
+from hashelld.io.peers.keys import load
 from hashelld.wire.drops import DROPS
 from tests.e2e.load.hostile import Attacker, drops, rss_kib, span_s
 from tests.e2e.tick import add_tick, signatures

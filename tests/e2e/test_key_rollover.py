@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.keys import load
+from hashelld.io.peers.keys import load
 from tests.e2e.load.hostile import Attacker, drops
 from tests.e2e.tick import add_tick, signatures
 from tests.labs.loopback import TIMERS, Daemon, LoopbackCluster, run_program

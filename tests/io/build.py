@@ -17,7 +17,7 @@ import pytest
 from hashelld.config.file import parse
 from hashelld.config.values import DaemonConfig
 from hashelld.io.clock import Clock
-from hashelld.io.keys import ClusterKey, derive
+from hashelld.io.peers.keys import ClusterKey, derive
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Incarnation, NodeId
 from hashelld.wire.client import Ask, Tell
 from hashelld.wire.peer import BeatContent, Body, Envelope, Handover

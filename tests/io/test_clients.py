@@ -16,9 +16,9 @@ import zmq
 
 from hashelld.config.limits import CLIENTS_MAX
 from hashelld.core.events import ClientAsked, ClientGone
-from hashelld.io.clients import ClientSocket, SocketTaken
-from hashelld.io.sockets import Context
-from hashelld.io.users import Credentials, author_of, is_permitted, read_credentials
+from hashelld.io.clients.clients import ClientSocket, SocketTaken
+from hashelld.io.clients.users import Credentials, author_of, is_permitted, read_credentials
+from hashelld.io.peers.sockets import Context
 from hashelld.model.ids import NodeId
 from hashelld.wire.access_tokens import AccessToken, TokenIs, UseToken
 from hashelld.wire.client import PROTOCOL, Answer, Ask, Done, GetStatus, Refused, Request

@@ -32,9 +32,9 @@ from hashelld.core.events import (
     StoreFailed,
     Woken,
 )
+from hashelld.io.agents.journal import processes
 from hashelld.io.clock import Clock
-from hashelld.io.journal import processes
-from hashelld.io.logs import Log
+from hashelld.io.logs.logs import Log
 from hashelld.io.loop import Loop
 from hashelld.io.store import FILE_NAME
 from hashelld.io.world import StartFailed, World

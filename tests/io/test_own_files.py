@@ -12,7 +12,7 @@ import zmq
 
 from hashelld.config.file import to_settings
 from hashelld.core.events import ClientAsked
-from hashelld.io.logs import Log
+from hashelld.io.logs.logs import Log
 from hashelld.io.world import World
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
 from tests.io.build import CLOCK, configs, encode_ask

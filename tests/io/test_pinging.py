@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hashelld.core.events import PingAnswered
 from hashelld.core.settings import PingSettings
-from hashelld.io.logs import Log
+from hashelld.io.logs.logs import Log
 from hashelld.io.pinging import Echo, Pinger, number_of, packet
 from hashelld.io.world import StartFailed, World
 from hashelld.model.ids import Millis

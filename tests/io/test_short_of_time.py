@@ -16,8 +16,8 @@ from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import ClientAsked, ClientGone
 from hashelld.io.agents.pacing import Pacing
 from hashelld.io.agents.waiting import Waiting
+from hashelld.io.clients.readers import ACTING_MS, Readers
 from hashelld.io.plans.child import BoundedPlanning
-from hashelld.io.readers import ACTING_MS, Readers
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import Cleanup, GetStatus
 from tests.core.node_rig import ADMIN

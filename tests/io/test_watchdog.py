@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.journal import read_stat
+from hashelld.io.agents.journal import read_stat
 from hashelld.io.supervisor import ENDED, PipeWatchdog, Vigil
 from hashelld.io.watchdog import PETS_IN_TIMEOUT, DeviceWatchdog, Watchdog, has_nowayout
 from tests.io.build import until

@@ -17,7 +17,7 @@ import msgspec
 
 import hashell
 from hashell.errors import HashellError
-from hashelld.io import keys
+from hashelld.io.peers import keys
 from tests.labs.waiting import wait_until
 
 

@@ -17,7 +17,7 @@ from hashelld.wire.client import GetHistory, GetStatus, HistoryIs, StatusIs
 from tests.e2e.limits.daemons import SLOW_TIMERS
 from tests.e2e.load.commit_log import HISTORY_MAX, Reader
 from tests.e2e.released.releases import LIMIT_S, RELEASES
-from tests.io.store_steps import again
+from tests.io.stored.steps import again
 from tests.labs.loopback import Daemon, LoopbackCluster, Ran, run_program
 from tests.labs.waiting import wait_until
 from tests.stored.folders import HERE, SECRET, cluster_in, extract, folder_of

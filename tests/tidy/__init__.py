@@ -36,7 +36,7 @@ In the daemon and the library that both programs share:
   `hashelld/model/history.py`
 - Name the attribute of a promotion score: `PROMOTION_SCORE` in `hashelld/model/score.py`
 - Read interfaces, addresses and routes once for many addresses: `hashelld/io/addresses/snapshot.py`
-- Read the name of a process: `program_name` in `hashelld/io/journal.py`
+- Read the name of a process: `program_name` in `hashelld/io/agents/journal.py`
 - Remove or mark what a terminal must not get: `hashelld/model/controls.py`
 - Make a number of digits: `hashelld/model/number.py`
 - Count the outages of a group or a crash loop as one: `hashell/views/incident_text.py`

@@ -18,9 +18,9 @@ from hashelld.core.events import AgentEnded, Event
 from hashelld.io.addresses.netlink import Ip
 from hashelld.io.addresses.operations import Operation
 from hashelld.io.addresses.worker import Task, Told, Worker
+from hashelld.io.agents.secrets import Secrets
 from hashelld.io.clock import Clock
 from hashelld.io.privileges import raise_priority
-from hashelld.io.secrets import Secrets
 from hashelld.model.addresses.floating import ADDRESS, address_parameter
 from hashelld.model.ids import Millis
 from hashelld.model.resource import Agent

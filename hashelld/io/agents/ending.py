@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import Final, TypeAlias
 
 from hashelld.config.reading import text_in
-from hashelld.io.journal import ProcessStat, read_stat
+from hashelld.io.agents.journal import ProcessStat, read_stat
 from hashelld.model.ids import Millis
 
 

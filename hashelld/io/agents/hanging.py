@@ -15,8 +15,8 @@ import msgspec
 
 from hashelld.core.effects import RunAgent
 from hashelld.core.lrm.results import MERELY_TOLD
+from hashelld.io.agents.journal import Journal, members, read_stat, signal_group
 from hashelld.io.agents.launching import Launch, Started
-from hashelld.io.journal import Journal, members, read_stat, signal_group
 
 
 _HANGING_TRIES_MAX: Final = 8

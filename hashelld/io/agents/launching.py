@@ -19,17 +19,17 @@ from hashelld.config.programs import shell_for
 from hashelld.config.reading import start_of
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, processes, signal_group
 from hashelld.io.agents.main_processes import main_processes, reapers
 from hashelld.io.agents.mounts.superblocks import mounted_at
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.sbd import with_disks
+from hashelld.io.agents.secrets import Secrets
 from hashelld.io.agents.spawning import open_mark
 from hashelld.io.agents.unprivileged import Accounts, launcher_input
 from hashelld.io.agents.watching import watch
 from hashelld.io.calls import Calls
-from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, processes, signal_group
-from hashelld.io.secrets import Secrets
 from hashelld.model.secrecy.references import SecretRefused, Told
 from hashelld.wire.started import SeenMount, SeenProcess
 

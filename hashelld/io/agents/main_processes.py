@@ -16,8 +16,8 @@ import msgspec
 
 from hashelld.agents.signs import process_sign
 from hashelld.config.reading import content_of
+from hashelld.io.agents.journal import read_stat
 from hashelld.io.agents.watching import ticks_ms
-from hashelld.io.journal import read_stat
 from hashelld.model.ids import Millis
 
 

@@ -18,8 +18,8 @@ from typing import Final
 
 from hashelld.config.limits import AGENTS_MAX
 from hashelld.config.marks import MARK_HANDLE
+from hashelld.io.agents.journal import read_stat
 from hashelld.io.agents.spawning import spawn
-from hashelld.io.journal import read_stat
 
 
 WANTED: Final = 16_384

@@ -22,8 +22,8 @@ from hashelld.config.reading import text_in
 from hashelld.config.sbd_file import default_disks, told_disks
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import SbdSeen
+from hashelld.io.agents.journal import ProcessStat, read_stat
 from hashelld.io.calls import LastKnown
-from hashelld.io.journal import ProcessStat, read_stat
 
 
 _INQUISITOR: Final = "sbd: inquisitor"

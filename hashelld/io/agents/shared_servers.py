@@ -11,7 +11,7 @@ from typing import Final
 
 from hashelld.config.marks import PANE_VARIABLE, START_VARIABLE, pane_mark_of
 from hashelld.config.reading import text_in
-from hashelld.io.journal import ProcessStat, open_files, program_name
+from hashelld.io.agents.journal import ProcessStat, open_files, program_name
 
 
 _TMUX, _SSH = "tmux: server", "ssh"

@@ -13,7 +13,7 @@ from typing import Final, TypeVar
 import msgspec
 
 from hashelld.config.reading import content_of, text_in
-from hashelld.io.journal import read_stat
+from hashelld.io.agents.journal import read_stat
 from hashelld.model.ids import ResourceId
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.peer import Lease

@@ -20,13 +20,13 @@ from hashelld.config.marks import mark_of, read_mark, read_start_mark, start_mar
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.journal import ProcessStat, processes
 from hashelld.io.agents.mounts.release import ClusterMounts, Release
 from hashelld.io.agents.mounts.superblocks import is_mounted, mounted_at
 from hashelld.io.agents.shared_servers import is_needed, is_others_pane, is_own_pane, is_tmux
 from hashelld.io.agents.watching import ticks_ms
 from hashelld.io.calls import Call, Calls
 from hashelld.io.clock import Clock
-from hashelld.io.journal import ProcessStat, processes
 from hashelld.model.ids import Millis, ResourceId
 
 

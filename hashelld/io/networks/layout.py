@@ -13,7 +13,7 @@ from hashelld.core.networks.witness import Way
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Assigned, Ip, Link
 from hashelld.io.addresses.snapshot import Snapshot
-from hashelld.io.own_addresses import source_to
+from hashelld.io.peers.own_addresses import source_to
 from hashelld.model.addresses.floating import Identity
 
 

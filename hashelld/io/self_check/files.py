@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from hashelld.agents.needs import Need
-from hashelld.io.secrets import Secrets
+from hashelld.io.agents.secrets import Secrets
 from hashelld.model.agents.units import UNIT_PATH, unit_files
 from hashelld.model.secrecy.references import SecretRefused, path_of
 from hashelld.wire.self_check import AGENT, SECRET, UNIT

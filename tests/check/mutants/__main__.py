@@ -43,7 +43,7 @@ SOURCES: Final = (
     "hashelld/policy/unasked.py",
     "hashelld/takeover/votes.py",
 )
-DIRECT_TESTS: Final = ("tests/core", "tests/policy", "tests/takeover", "tests/io/test_store*.py")
+DIRECT_TESTS: Final = ("tests/core", "tests/policy", "tests/takeover", "tests/io/stored")
 
 
 def main(argv: list[str]) -> int:

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.core.membership.large_packets import LargePackets, narrow_peers
-from hashelld.io.beats import pack_copy, unpack
+from hashelld.io.peers.beats import pack_copy, unpack
 from hashelld.wire.peer import Beat
 from hashelld.wire.setup import Link
 from tests.core.node_rig import FIRST, A, B

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.journal import read_stat
+from hashelld.io.agents.journal import read_stat
 from tests.labs.loopback import Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 

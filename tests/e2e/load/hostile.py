@@ -16,9 +16,9 @@ import zmq
 
 from hashelld.config.limits import BEAT_MARK_BYTES, DEFAULT_PORT
 from hashelld.core.membership.heartbeats import Heartbeats
-from hashelld.io.beats import pack
-from hashelld.io.datagrams import FORMAT
-from hashelld.io.keys import ClusterKey, derive
+from hashelld.io.peers.beats import pack
+from hashelld.io.peers.datagrams import FORMAT
+from hashelld.io.peers.keys import ClusterKey, derive
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
 from hashelld.wire.codec import FRAME_BYTES, encode_envelope

@@ -19,7 +19,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from hashell.settings import SOCKET_DEFAULT
-from hashelld.io import keys
+from hashelld.io.peers import keys
 from tests.labs.loopback import ROOT, SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment, run_to_end
 from tests.labs.waiting import wait_until
 from tests.labs.worlds import USUAL, World

@@ -11,12 +11,12 @@ from pathlib import Path
 from hashelld.agents.signs import MarkedSign
 from hashelld.core.effects import RunAgent, Urgency, Watch
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.journal import Journal, signal_group
 from hashelld.io.agents.main_processes import main_processes
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.clock import Clock
-from hashelld.io.journal import Journal, signal_group
 from hashelld.io.process import Processes
 from hashelld.model.ids import ResourceId
 from hashelld.model.secrecy.references import flaw

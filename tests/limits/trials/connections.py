@@ -21,7 +21,7 @@ from hashell.web.server.connections import LimitedServer
 from hashell.web.server.context import ServerAddress, ServerContext
 from hashell.web.server.sessions import OwnSignIn, Person
 from hashelld.core.clients.connections import too_many
-from hashelld.io.places import why_full
+from hashelld.io.clients.places import why_full
 from hashelld.wire.log import Author
 from tests.limits.trial import trial
 from tests.shell.memory import WEB, MemoryClient

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hashelld.config.file import load
 from hashelld.config.problems import ConfigError
-from hashelld.io import keys
+from hashelld.io.peers import keys
 from tests.limits.trial import trial
 
 
@@ -84,6 +84,6 @@ def key_count(amount: int, folder: Path) -> str:
     return loaded(amount, 0, folder)
 
 
-@trial("hashelld.io.keys._FILE_BYTES_MAX", place="cluster.key")
+@trial("hashelld.io.peers.keys._FILE_BYTES_MAX", place="cluster.key")
 def key_file(amount: int, folder: Path) -> str:
     return loaded(1, amount, folder)

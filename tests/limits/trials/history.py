@@ -15,7 +15,7 @@ from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.incidents import Incidents
 from hashelld.io.clock import Clock
-from hashelld.io.logs import Log
+from hashelld.io.logs.logs import Log
 from hashelld.io.store import Store
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Version
 from hashelld.model.incident import Incident

@@ -21,7 +21,7 @@ from hashelld.io.store import FILE_NAME, Store
 from hashelld.model.resource import value_of
 from hashelld.wire.log import Entry, Founding
 from tests.io.build import CLOCK
-from tests.io.store_steps import ELECTORATE, run, version
+from tests.io.stored.steps import ELECTORATE, run, version
 from tests.shell.cluster.backups import sample, with_configuration
 
 

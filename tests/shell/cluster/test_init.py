@@ -12,7 +12,7 @@ from hashell.cluster import config_files
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.config.file import load
-from hashelld.io import keys
+from hashelld.io.peers import keys
 from tests.labs.worlds import SMALL
 from tests.shell.memory import Shell
 

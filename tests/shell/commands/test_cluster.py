@@ -13,7 +13,7 @@ from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, Table
 from hashell.status.findings.risks import without_address
 from hashelld.config.file import load
-from hashelld.io import keys
+from hashelld.io.peers import keys
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus

@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from hashelld.config.reading import content_of
+from hashelld.io.agents.journal import ProcessStat, open_files
 from hashelld.io.agents.mounts.programs import output_within
 from hashelld.io.agents.mounts.table import Row, own_rows, rows_in
-from hashelld.io.journal import ProcessStat, open_files
 from hashelld.model.ids import Millis
 
 

@@ -21,13 +21,13 @@ from msgspec.structs import replace
 from hashelld.core.effects import MountProof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.journal import ProcessStat, processes, program_name
 from hashelld.io.agents.main_processes import reapers
 from hashelld.io.agents.mounts.namespaces import Namespace, namespaces, unmount
 from hashelld.io.agents.mounts.superblocks import is_kept, is_mounted_anew
 from hashelld.io.agents.mounts.table import Row, covered_by, own_rows, real_directory
 from hashelld.io.agents.mounts.users import uses
 from hashelld.io.clock import Clock
-from hashelld.io.journal import ProcessStat, processes, program_name
 from hashelld.model.controls import printable
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.started import SeenMount

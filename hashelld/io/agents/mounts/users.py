@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.reading import text_in
-from hashelld.io.journal import open_files
+from hashelld.io.agents.journal import open_files
 from hashelld.wire.started import SeenMount
 
 

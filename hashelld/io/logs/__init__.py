@@ -1,0 +1,1 @@
+"""Where the daemon's log goes: stderr, systemd's journal, a file."""

@@ -1,0 +1,1 @@
+"""Floating addresses: where they count, and how they are announced."""

@@ -1,0 +1,1 @@
+"""The daemon's log, on real streams and files."""

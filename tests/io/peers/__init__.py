@@ -1,0 +1,1 @@
+"""Heartbeats, messages and keys, on real sockets."""
