@@ -186,7 +186,7 @@ def _wait(session: Session, gate: Gate) -> None:
     running = session.running
     is_open = running.committed is not None or ((gate.settings or running.goals) and not running.has_waited)
     if session.options.wait and is_open and session.client.has_cluster:
-        from hashell.planning.wait import settle, showing
+        from hashell.planning.waiting.wait import settle, showing
 
         settle(session, running.committed, shows_change=showing(gate.settings))
     if running.before is not None or (running.goals and running.has_waited):

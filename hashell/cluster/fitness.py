@@ -15,9 +15,9 @@ from typing import Any, Final
 
 import msgspec
 
-from hashell.planning.activity import operation_of, under_way, with_inherited
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.stale_copies import stale_copies
+from hashell.planning.waiting.activity import operation_of, under_way, with_inherited
 from hashelld.cib.document import Cib
 from hashelld.cib.procedures import Procedure, records_in
 from hashelld.cib.properties import properties

@@ -28,7 +28,7 @@ from hashell.cluster.service import service_script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.grammar.words import join
 from hashell.outcomes import CRITICAL, Message
-from hashell.planning.wait import settle
+from hashell.planning.waiting.wait import settle
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.settings import HASHELLD

@@ -10,7 +10,7 @@ from hashell.grammar.kinds import DryRun, Kind, node_candidates, resource_candid
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message
-from hashell.planning.failed_starts import failed_starts
+from hashell.planning.failures.starts import failed_starts
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.findings.facts import DAY_MS

@@ -299,7 +299,7 @@ def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
 
 
 def _foreseen(session: Session, name: str, saved: SavedDraft) -> Planned:
-    from hashell.planning.preview import foresee
+    from hashell.planning.forecast.preview import foresee
 
     live = session.live.cib
     diff = unified(*shown_pair(session, live, saved.cib), "cluster", name)

@@ -18,7 +18,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.language.format import format_cib, unified
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.planning.failure_output import FailureOutput
+from hashell.planning.failures.output import FailureOutput
 from hashell.session.options import Window
 from hashell.session.session import Session
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
@@ -267,7 +267,7 @@ def history_latest(session: Session) -> Outcome:
     It waits until the cluster is idle.
     """
     if session.client.has_cluster:
-        from hashell.planning.wait import settle_all
+        from hashell.planning.waiting.wait import settle_all
 
         settle_all(session)
     return history_transition(session)

@@ -12,8 +12,6 @@ from hashell.configuration.objects import delete_temporary, resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.interrupts import uninterrupted
 from hashell.outcomes import Message, Outcome, Table
-from hashell.planning.changes import planned
-from hashell.planning.consequences import finished
 from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
 from hashell.planning.failback.failovers import Past, read_past
 from hashell.planning.failback.way_home import (
@@ -24,10 +22,12 @@ from hashell.planning.failback.way_home import (
     way_home,
     with_constraints,
 )
+from hashell.planning.forecast.changes import planned
+from hashell.planning.forecast.consequences import finished
+from hashell.planning.forecast.preview import active, until_idle
 from hashell.planning.interruptions import Interruption, interrupted, measured
-from hashell.planning.preview import active, until_idle
-from hashell.planning.reach import reach_of, told_failures
-from hashell.planning.wait import settle, settle_resources
+from hashell.planning.waiting.reach import reach_of, told_failures
+from hashell.planning.waiting.wait import settle, settle_resources
 from hashell.session.session import Session
 from hashell.views.incident_text import span_text
 from hashell.views.times import TIME_OF_DAY, local_time

@@ -118,6 +118,6 @@ def settle(session: Session, version: Version | None = None) -> None:
     """
     if not session.client.has_cluster:
         return
-    from hashell.planning.wait import settle
+    from hashell.planning.waiting.wait import settle
 
     settle(session, version)

@@ -18,7 +18,7 @@ from hashell.language.lower import read_cib
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning import whatif
 from hashell.planning.readiness.voters import electorate_of
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.edit import Edit, Put

@@ -9,7 +9,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
 from hashell.language.lower import read_cib
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.views.progress import Progress

@@ -111,7 +111,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Status": (
         Limit("hashelld.io.boot.machine.BYTES_MAX", "A unit, script or fstab that is checked for ENABLED",
               "The rest is not read.", Unit.BYTES),
-        Limit("hashell.planning.failure_output.QUESTIONS_MAX",
+        Limit("hashell.planning.failures.output.QUESTIONS_MAX",
               "Failed resources whose output `status` fetches, counted once for each node",
               "The others show only their exit reason; `resource why` has the output."),
         Limit("hashell.status.findings.causes.TRACED_MAX", "Findings whose cause is looked for along constraints",

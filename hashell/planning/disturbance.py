@@ -9,9 +9,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.planning import whatif
-from hashell.planning.consequences import finished
-from hashell.planning.preview import active, until_idle
-from hashell.planning.work import begun, failing_in, tried_in_vain, working
+from hashell.planning.forecast.consequences import finished
+from hashell.planning.forecast.preview import active, until_idle
+from hashell.planning.waiting.work import begun, failing_in, tried_in_vain, working
 from hashell.session.running import Stage
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.view import ClusterView

@@ -12,10 +12,10 @@ from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
-from hashell.planning.changes import planned
 from hashell.planning.engine import plan
+from hashell.planning.forecast.changes import planned
+from hashell.planning.forecast.preview import active
 from hashell.planning.holds import new_holds
-from hashell.planning.preview import active
 from hashell.session.session import Session
 from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.document import Cib

@@ -169,7 +169,7 @@ def waiting_for(view: ClusterView, tickets: Iterable[TicketLine]) -> Waiting:
         return Waiting()
     from hashell.planning import whatif
     from hashell.planning.engine import briefly
-    from hashell.planning.preview import active, until_idle
+    from hashell.planning.forecast.preview import active, until_idle
 
     holding = view
     for name in lacking:

@@ -31,7 +31,7 @@ class Stage(msgspec.Struct):
     """All resources are waited for."""
     is_closed: bool = False
     """The wait has begun, so the next change begins another stage."""
-    # What `hashell.planning.reach` has found out. Each costs plans, and is None until it is needed.
+    # What `hashell.planning.waiting.reach` has found out. Each costs plans, and is None until it is needed.
     affected: set[str] | None = None
     busy: set[tuple[str, str]] | None = None
     failing: set[tuple[str, str]] | None = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.planning.failure_output import ask_output, has_output
+from hashell.planning.failures.output import ask_output, has_output
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of

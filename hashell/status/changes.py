@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.outcomes import StatusReport
-from hashell.planning.activity import in_words
+from hashell.planning.waiting.activity import in_words
 from hashell.status.events import done_text, fenced, happened, is_change
 from hashell.views.events import Event
 from hashell.views.incident_text import grouped, merged, span_text

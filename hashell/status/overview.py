@@ -12,7 +12,7 @@ from hashell.outcomes import StatusReport
 from hashell.outcomes.status import UNKNOWN, Instance, Leftover, NodeLine
 from hashell.planning.expiry import has_expired
 from hashell.planning.failback.failovers import Past, past_in, read_past
-from hashell.planning.failure_output import FailureOutput, Output
+from hashell.planning.failures.output import FailureOutput, Output
 from hashell.planning.tickets import ticket_lines
 from hashell.session.session import Session
 from hashell.session.source import source_of
@@ -364,7 +364,7 @@ def _of_primitive(
 
 def _earlier_failures(status: StatusIs) -> dict[str, dict[str, None]]:
     """Why resources do not run anywhere although they should: what failed stays known after it was stopped."""
-    from hashell.planning.failures import failures_of
+    from hashell.planning.failures.reported import failures_of
     from hashelld.policy.history.report import failure_text
 
     found: dict[str, dict[str, None]] = {}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.planning.promotions import clone_with_roles
 from hashell.planning.prospects import Prospects, located
 from hashell.planning.tickets import waiting_in
+from hashell.planning.waiting.promotions import clone_with_roles
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances
 from hashelld.cib.moves import is_ban, moves_of, node_of

@@ -9,12 +9,12 @@ from msgspec.structs import replace
 
 from hashell.errors import Failed
 from hashell.outcomes.status import UNKNOWN, Instance
-from hashell.planning.failures import Failure, failures_of
-from hashell.planning.joins import unproven_stops
+from hashell.planning.failures.reported import Failure, failures_of
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import problems_of, told
-from hashell.planning.reach import own_failures
 from hashell.planning.tickets import tickets_of, waiting_in
+from hashell.planning.waiting.joins import unproven_stops
+from hashell.planning.waiting.reach import own_failures
 from hashell.problems import Problem
 from hashell.session.goals import Want
 from hashell.session.session import Session
@@ -187,7 +187,7 @@ def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
 def _reason(session: Session, one: Instance, failures: list[Failure]) -> str:
     """Why a resource is not started or stopped: its failures as the status tells them, or else what the DC says."""
     if failures:
-        from hashell.planning.failure_causes import failures_in_words
+        from hashell.planning.failures.causes import failures_in_words
 
         return failures_in_words(session, failures)[one.resource]
     otherwise = "no node may run it" if one.role == "Stopped" else f"see resource why {one.resource}"

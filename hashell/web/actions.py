@@ -24,8 +24,8 @@ from hashell.grammar.registry import LEVELS
 from hashell.grammar.scope import AgentSource
 from hashell.language.parse import KEYWORDS
 from hashell.outcomes import Message, Outcome, Planned
-from hashell.planning import preview as planning
 from hashell.planning import whatif
+from hashell.planning.forecast import preview as planning
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.implied import implied_goals
 from hashell.planning.obstacles.words import in_message

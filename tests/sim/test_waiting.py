@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Failed, Refused, TimedOut
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.edit import Put

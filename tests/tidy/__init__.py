@@ -60,14 +60,14 @@ In the shell:
 - Commit a temporary change, and take it back: `hashell/configuration/objects.py`
 - Handle a signal, or keep it from a cleanup: `hashell/interrupts.py`
 - Show progress: `hashell/views/progress.py`
-- Say what the cluster is doing, in words: `hashell/planning/activity.py`
+- Say what the cluster is doing, in words: `hashell/planning/waiting/activity.py`
 - Draw with rich: `hashell/views/rich_text.py`
 - Preview a change, ask about it, tell its effect: `hashell/configuration/gate/gate.py`
 - Say what keeps a command from its effect: Set `session.running.goals` (`hashell/session/goals.py`);
   `hashell/planning/obstacles/suspects.py` has the obstacles
 - Plan in the shell, within bounds: `hashell/planning/engine.py`
 - Keep what the policy engine has made of a state, for later commands: `hashell/status/kept.py`
-- Say which work and which failures belong to a command: `hashell/planning/reach.py`
+- Say which work and which failures belong to a command: `hashell/planning/waiting/reach.py`
 - Wait for a state: `hashell/session/retry.py`
 - Read or replace a user's file: `hashell/files.py`
 - Take the output of a program, up to a limit: `hashell/client/output.py`

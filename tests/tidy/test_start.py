@@ -25,7 +25,7 @@ HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", 
 PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.agents.asking"}
 """Modules that run in a process of their own."""
 BEHIND_CONDITIONS = {
-    *("hashell.planning.failback.away", "hashell.planning.promotions", "hashell.planning.engine"),
+    *("hashell.planning.failback.away", "hashell.planning.waiting.promotions", "hashell.planning.engine"),
     *("hashell.status.findings.readiness", "hashell.status.findings.risks"),
     *("hashelld.policy.placing.assign", "hashelld.policy.plan", "hashell.planning.whatif"),
 }

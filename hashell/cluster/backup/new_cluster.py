@@ -19,7 +19,7 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.heard import heard_nodes
 from hashell.planning.holds import holds_in
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.status.overview import instances

@@ -18,7 +18,7 @@ from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning import whatif
 from hashell.planning.disturbance import disturbing, keeps_failing
-from hashell.planning.wait import settle_stage
+from hashell.planning.waiting.wait import settle_stage
 from hashell.session.retry import Clock
 from hashell.session.running import Stage
 from hashell.session.session import Session

@@ -7,8 +7,8 @@ from collections.abc import Collection
 from typing import Final
 
 from hashell.cluster.fitness import Snapshot
+from hashell.planning.forecast.preview import active
 from hashell.planning.lacks import Lacks
-from hashell.planning.preview import active
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.takeover import Cluster
 from hashelld.cib.view import ClusterView

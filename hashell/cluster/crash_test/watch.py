@@ -9,8 +9,8 @@ import msgspec
 
 from hashell.cluster.crash_test.snapshot import CrashSnapshot
 from hashell.errors import TimedOut, Unreachable
-from hashell.planning.reach import reach_of
-from hashell.planning.wait import settle_stage
+from hashell.planning.waiting.reach import reach_of
+from hashell.planning.waiting.wait import settle_stage
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.running import Stage
 from hashell.session.session import Session

@@ -22,7 +22,7 @@ from hashell.configuration.releasing import release
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.stale_copies import lacks_successor, settling_ms, stale_copies
-from hashell.planning.wait import settle_resources
+from hashell.planning.waiting.wait import settle_resources
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes

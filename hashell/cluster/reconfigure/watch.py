@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from hashell.planning.consequences import forecast
+from hashell.planning.forecast.consequences import forecast
+from hashell.planning.forecast.preview import active
 from hashell.planning.interruptions import interrupted
-from hashell.planning.preview import active
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib

@@ -11,7 +11,7 @@ from hashell.cluster.rolling.record import SET, RollingRecord, as_object, record
 from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
 from hashell.planning.disturbance import disturbing, unproven
-from hashell.planning.wait import settle_stage
+from hashell.planning.waiting.wait import settle_stage
 from hashell.session.draft import Conflicted
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.running import Stage

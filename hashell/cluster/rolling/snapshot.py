@@ -13,14 +13,14 @@ from msgspec.structs import replace
 
 from hashell.cluster.fitness import Concern, Objection, Snapshot
 from hashell.configuration.lifetimes import without_timed
-from hashell.planning.consequences import finished, forecast
 from hashell.planning.disturbance import unproven
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.consequences import finished, forecast
+from hashell.planning.forecast.forecasts import Forecast
+from hashell.planning.forecast.preview import active
 from hashell.planning.lacks import Lacks
-from hashell.planning.preview import active
 from hashell.planning.readiness.services import Running, running_in
 from hashell.planning.stale_copies import newly_blocked, stale_copies, unconfirmed
-from hashell.planning.work import begun, tried_in_vain
+from hashell.planning.waiting.work import begun, tried_in_vain
 from hashell.session.intent import Intent
 from hashell.status.findings.facts import some
 from hashelld.cib.document import Cib

@@ -21,7 +21,7 @@ from hashell.cluster.rolling.snapshot import (
     standby_edits,
 )
 from hashell.errors import Failed, Refused, TimedOut
-from hashell.planning.work import begun
+from hashell.planning.waiting.work import begun
 from hashell.session.retry import NotYet
 from hashell.status.findings.facts import some
 from hashelld.model.ids import NodeId, without_number

@@ -16,7 +16,7 @@ from hashell.configuration.gate.sentences import NAMED_MAX, would
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message, Planned
-from hashell.planning.consequences import forecast
+from hashell.planning.forecast.consequences import forecast
 from hashell.session.draft import Conflicted
 from hashell.session.intent import Foreseen, Intent
 from hashell.session.names import refuse_new_options

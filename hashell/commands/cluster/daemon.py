@@ -19,10 +19,10 @@ from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.planning.disturbance import disturbing, keeps_failing, unproven
+from hashell.planning.forecast.preview import left_running
 from hashell.planning.heard import heard_nodes
-from hashell.planning.preview import left_running
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.wait import settle_stage
+from hashell.planning.waiting.wait import settle_stage
 from hashell.session.retry import Clock, NotYet
 from hashell.session.running import Stage
 from hashell.session.session import Session

@@ -8,7 +8,7 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
-from hashell.planning.fencing import await_off
+from hashell.planning.waiting.fencing import await_off
 from hashell.session.session import Session
 from hashell.views.incident_text import span_text
 from hashell.views.times import local_time

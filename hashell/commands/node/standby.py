@@ -102,8 +102,8 @@ def _staying_away(session: Session, asked: LifetimeRequest) -> str:
     """For a user at a terminal: what is at home on these nodes, and will not come back by itself."""
     if not session.is_interactive or session.options.is_script or not session.client.has_cluster:
         return ""
-    from hashell.planning.consequences import forecast
     from hashell.planning.failback.away import away_from_home
+    from hashell.planning.forecast.consequences import forecast
     from hashell.status.findings.facts import some
 
     view = forecast(session.applied_view(), _end_of_standby(session, asked), frozenset()).after
@@ -115,7 +115,7 @@ def _staying_away(session: Session, asked: LifetimeRequest) -> str:
 
 def _online_with_failback(session: Session, asked: LifetimeRequest) -> Outcome:
     from hashell.configuration.failback import check_cluster, fail_back, foresee_failback
-    from hashell.planning.consequences import changed
+    from hashell.planning.forecast.consequences import changed
 
     check_cluster(session)
     intent = _end_of_standby(session, asked)

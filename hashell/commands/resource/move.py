@@ -240,7 +240,7 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         text = f"{moved} is stopped, and moves to {target} when it is started. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
-        from hashell.planning.reach import told_failures
+        from hashell.planning.waiting.reach import told_failures
         from hashell.status.unmet_changes import shortfall
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
@@ -248,8 +248,8 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
             text
         )
     gone = (Delete(constraint),)
-    from hashell.planning.reach import reach_of
-    from hashell.planning.work import caused
+    from hashell.planning.waiting.reach import reach_of
+    from hashell.planning.waiting.work import caused
 
     view = session.applied_view()
     undone = caused(view, replace(view, cib=apply(view.cib, gone)), session.planner)

@@ -94,7 +94,7 @@ def _await_joins(session: Session, names: tuple[str, ...]) -> None:
     """hashelld starts nothing while a node is pending. The resource is to serve during that time."""
     view = session.view()
     if view.dc and any(one.pending for one in view.nodes) and not (view.is_of_pacemaker or session.options.dry_run):
-        from hashell.planning.wait import settle_resources
+        from hashell.planning.waiting.wait import settle_resources
 
         settle_resources(session, names)
         session.running.has_waited = False  # Not for its own change.
@@ -107,7 +107,7 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
     unmanaged = [one for one in instances(session) if not one.is_managed]
     if not unmanaged and not any(target_role_of(cib.find(name)) for name in members):
         return
-    from hashell.planning.consequences import forecast
+    from hashell.planning.forecast.consequences import forecast
     from hashell.planning.obstacles.words import problems_of, told
 
     goal = Goal(Want.STOPPED, resource) if node is None else Goal(Want.OFF_NODE, resource, node)
@@ -127,12 +127,12 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
 
 def _check_startable(session: Session, stop: tuple[Edit, ...]) -> None:
     """Raise `Refused` if Pacemaker would leave something stopped for a node that may never join."""
-    from hashell.planning.joins import held_by_joins, joining
+    from hashell.planning.waiting.joins import held_by_joins, joining
 
     view = session.applied_view()
     if not (nodes := joining(view)):
         return
-    from hashell.planning.preview import until_idle
+    from hashell.planning.forecast.preview import until_idle
 
     _, stopped = until_idle(replace(view, cib=apply(view.cib, stop)))
     if held := held_by_joins(replace(stopped, cib=view.cib)) - held_by_joins(view):

@@ -88,8 +88,8 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
 
     It also shows what the agents logged in their latest operations on each node, and the reasons that they gave.
     """
+    from hashell.planning.forecast.preview import explain_placement
     from hashell.planning.hindrances import with_hindrances
-    from hashell.planning.preview import explain_placement
     from hashell.status.outages import with_findings
 
     resource_of(session.cib(), resource)

@@ -28,7 +28,7 @@ from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning.engine import briefly
 from hashell.planning.failback.away import temporary_constraints
 from hashell.planning.failback.way_home import explained
-from hashell.planning.wait import settle
+from hashell.planning.waiting.wait import settle
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.views.redaction.typed import without_secrets

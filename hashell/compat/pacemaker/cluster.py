@@ -119,7 +119,7 @@ class LiveCluster:
 
     def settle(self, limit_ms: int) -> None:
         """Wait until the cluster has nothing to do."""
-        from hashell.planning.wait import settle_all
+        from hashell.planning.waiting.wait import settle_all
 
         if self.session.client.has_cluster:
             _answered(lambda: settle_all(self.session, timeout_ms=limit_ms), late=TIMED_OUT)

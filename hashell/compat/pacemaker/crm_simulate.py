@@ -13,9 +13,9 @@ from hashell.compat.pacemaker.documents import document_of
 from hashell.compat.pacemaker.output import write_output
 from hashell.compat.run import Answer
 from hashell.planning import whatif
-from hashell.planning.changes import changes_of, steps_of
 from hashell.planning.engine import briefly, whole_plan
-from hashell.planning.preview import active, until_idle
+from hashell.planning.forecast.changes import changes_of, steps_of
+from hashell.planning.forecast.preview import active, until_idle
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import (
     Command,

@@ -77,7 +77,7 @@ def _taken(session: Session, intent: Intent, new: dict[str, Identity], floating:
 
 
 def _started(session: Session, intent: Intent, new: Collection[str]) -> Collection[str]:
-    from hashell.planning.consequences import forecast
+    from hashell.planning.forecast.consequences import forecast
 
     try:
         found = forecast(session.applied_view(), intent, planner=session.planner, status=session.status())

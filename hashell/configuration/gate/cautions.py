@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashell.errors import HashellError
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.forecasts import Forecast
+from hashell.planning.forecast.renames import dangers_of_renames, restarts_by_renames
 from hashell.planning.holds import new_holds
-from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.session.session import Session
 from hashelld.cib.holds import holding
 from hashelld.cib.resources import promotable_primitives

@@ -18,8 +18,8 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import Unreachable
 from hashell.language.format import unified
 from hashell.outcomes import Outcome, Planned
-from hashell.planning.consequences import forecast, unforeseen
-from hashell.planning.forecasts import forecast_of_dc
+from hashell.planning.forecast.consequences import forecast, unforeseen
+from hashell.planning.forecast.forecasts import forecast_of_dc
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.implied import implied_goals
 from hashell.planning.obstacles.words import in_preview

@@ -28,7 +28,7 @@ def fencing_warning(session: Session, intent: Intent) -> str:
         has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing
         if not has_fencing or session.status().quorum == HIDDEN_QUORUM:
             return ""
-        from hashell.planning.new_fencings import new_fencings
+        from hashell.planning.forecast.new_fencings import new_fencings
 
         found = new_fencings(session.applied_view(), session.status(), intent)
     except (HashellError, Unplannable):
@@ -44,7 +44,7 @@ def lost_files_warning(session: Session, intent: Intent) -> str:
         status = session.status()
         if not any(check.lacks for check in status.checks.values()):
             return ""
-        from hashell.planning.lost_files import lost_for_managed
+        from hashell.planning.forecast.lost_files import lost_for_managed
 
         found = lost_for_managed(session.applied_view(), status, intent)
         has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing

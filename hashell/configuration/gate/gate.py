@@ -22,7 +22,7 @@ from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
 if TYPE_CHECKING:
-    from hashell.planning.forecasts import Forecast
+    from hashell.planning.forecast.forecasts import Forecast
 
 
 WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is not known. See: status"
@@ -87,7 +87,7 @@ class Gate:
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the shell does not plan before it."""
-        from hashell.planning.forecasts import forecast_of_dc
+        from hashell.planning.forecast.forecasts import forecast_of_dc
 
         seen, found = (view, session.status(), intent, session.running.meant_to_stop), None
         is_asked = session.is_interactive and not (session.options.yes or session.options.is_script)
@@ -105,7 +105,7 @@ class Gate:
             return intent.question
         from hashell.configuration.gate.cautions import dangers
         from hashell.configuration.gate.sentences import loss_question, moves_by_restart
-        from hashell.planning.renames import restarts_by_renames
+        from hashell.planning.forecast.renames import restarts_by_renames
 
         sentences = (f"{capitalized(text)}." for text in dangers(found))
         restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
@@ -142,7 +142,7 @@ class Gate:
         self, session: Session, view: ClusterView, status: StatusIs, intent: Intent, meant_to_stop: frozenset[str]
     ) -> Forecast | None:
         """None if planning fails, or the edits do not fit the configuration any more; the cluster then says why."""
-        from hashell.planning.consequences import forecast, unforeseen
+        from hashell.planning.forecast.consequences import forecast, unforeseen
 
         try:
             return None if self._unforeseen else forecast(view, intent, meant_to_stop, session.planner, status)
@@ -158,7 +158,7 @@ def _course(session: Session, found: Forecast, before: StatusIs) -> tuple[Planne
     if not session.running.has_waited:
         return found.planned, ()
     from hashell.configuration.gate.happened import happened
-    from hashell.planning.reach import told_failures
+    from hashell.planning.waiting.reach import told_failures
 
     return happened(session, found, before), told_failures(session, before)
 

@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from hashell.outcomes import Planned
-from hashell.planning.activity import results_since
-from hashell.planning.changes import changes_of
-from hashell.planning.forecasts import Forecast
-from hashell.planning.preview import active
-from hashell.planning.reach import own_failures, reach_of
-from hashell.planning.work import Work, work_of
+from hashell.planning.forecast.changes import changes_of
+from hashell.planning.forecast.forecasts import Forecast
+from hashell.planning.forecast.preview import active
+from hashell.planning.waiting.activity import results_since
+from hashell.planning.waiting.reach import own_failures, reach_of
+from hashell.planning.waiting.work import Work, work_of
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind

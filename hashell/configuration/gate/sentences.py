@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashell.outcomes import Change, Planned
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.forecasts import Forecast
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.edit import Put

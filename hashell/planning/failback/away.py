@@ -14,7 +14,7 @@ import msgspec
 from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
-from hashell.planning.failed_starts import failed_starts
+from hashell.planning.failures.starts import failed_starts
 from hashell.planning.holds import holds_in
 from hashell.planning.stale_copies import after_catching_up, stale_copies
 from hashelld.cib import moves

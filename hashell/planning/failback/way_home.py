@@ -15,10 +15,10 @@ from msgspec.structs import replace
 
 from hashell.editing.checks.agents import MetadataOf
 from hashell.outcomes import Planned
-from hashell.planning.consequences import finished
 from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import has_bonus, promotion_score, seats
-from hashell.planning.preview import active, foresee, until_idle
+from hashell.planning.forecast.consequences import finished
+from hashell.planning.forecast.preview import active, foresee, until_idle
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.view import ClusterView
 from hashelld.model.agents.metadata import ADVISED, advised_timeouts

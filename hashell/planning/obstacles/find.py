@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
 from hashell.errors import HashellError
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.forecasts import Forecast
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.resources import containers_of, members_of

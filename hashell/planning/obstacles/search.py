@@ -14,11 +14,11 @@ import msgspec
 
 from hashell.outcomes.obstacles import Obstacle
 from hashell.planning import whatif
-from hashell.planning.consequences import changed
 from hashell.planning.explain import explain
+from hashell.planning.forecast.consequences import changed
+from hashell.planning.forecast.preview import until_idle
 from hashell.planning.obstacles.state import State
 from hashell.planning.obstacles.suspects import NO_QUORUM, RULE, Suspect, suspects_of
-from hashell.planning.preview import until_idle
 from hashell.session.goals import Goal
 from hashell.session.intent import Intent
 from hashelld.cib.resources import is_promotable

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes.obstacles import Obstacle
 from hashell.planning import whatif
-from hashell.planning.consequences import changed
+from hashell.planning.forecast.consequences import changed
 from hashell.planning.holds import holds_in, release_edits
 from hashell.planning.obstacles.state import State
 from hashell.planning.tickets import ticket_lines

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hashell.errors import NoSuch, Refused
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
-from hashell.planning.failed_starts import FailedStart, failed_starts, losses_needing
+from hashell.planning.failures.starts import FailedStart, failed_starts, losses_needing
 from hashell.planning.holds import holds_in, new_holds
 from hashell.planning.prospects import Prospects, located
 from hashell.planning.readiness.losses import Part, parts_of

@@ -11,7 +11,7 @@ import msgspec
 from hashell.outcomes import Finding, Readiness, StatusReport
 from hashell.outcomes.status import Instance
 from hashell.planning.failback.failovers import Past
-from hashell.planning.failure_output import Output
+from hashell.planning.failures.output import Output
 from hashell.planning.tickets import Unentitled, Waiting, depending, running_without, waiting_for
 from hashell.status.derived import Derived
 from hashelld.cib.resources import outermost_of

@@ -6,9 +6,9 @@ from math import ceil
 from typing import Final, NamedTuple
 
 from hashell.outcomes import Summary
-from hashell.planning.failure_causes import causes_of, common_lack
-from hashell.planning.failure_words import words_for
-from hashell.planning.failures import failures_of
+from hashell.planning.failures.causes import causes_of, common_lack
+from hashell.planning.failures.reported import failures_of
+from hashell.planning.failures.words import words_for
 from hashell.planning.lacks import Missing
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.resources import while_blocked

@@ -141,7 +141,7 @@ def _bans(facts: Facts, failing: Failing) -> Iterator[Location]:
 
 def _failed_on(facts: Facts, failing: Failing) -> set[str]:
     """The nodes on which it does not start, or has reached its limit. Incidents also tell of nodes that have left."""
-    from hashell.planning.failed_starts import failed_starts
+    from hashell.planning.failures.starts import failed_starts
 
     nodes: set[str] = {node for node, one in failing.newest.items() if one.operation == "start"}
     nodes.update(one.node for one in facts.limits if one.resource == failing.name)

@@ -54,7 +54,7 @@ def relied_on(facts: Facts) -> Iterator[Finding]:
     """Services that a loss would move to a node on which their last start failed."""
     if facts.readiness is None or not any(one.operation == "start" for one in facts.past.incidents or ()):
         return
-    from hashell.planning.failed_starts import failed_starts, losses_needing
+    from hashell.planning.failures.starts import failed_starts, losses_needing
 
     for start in failed_starts(facts.view, facts.past.incidents or ()):
         if lost := losses_needing(start, facts.readiness.losses):

@@ -277,7 +277,7 @@ def _is_in_doubt(facts: Facts, one: Instance) -> bool:
 
 
 def _awaits_score(facts: Facts, name: str) -> bool:
-    from hashell.planning.promotions import is_score_awaited
+    from hashell.planning.waiting.promotions import is_score_awaited
 
     return is_score_awaited(facts.status, facts.cib, name)
 

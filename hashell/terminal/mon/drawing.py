@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from hashell.outcomes import StatusReport
-from hashell.planning.activity import under_way
+from hashell.planning.waiting.activity import under_way
 from hashell.terminal.mon.footer import footer_of
 from hashell.terminal.mon.panes import Kind, Pane, lines_of
 from hashell.terminal.mon.state import Monitor

@@ -15,7 +15,7 @@ from hashell.errors import Unreachable, message_of
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
 from hashell.planning.failback.failovers import read_past
-from hashell.planning.failure_output import FailureOutput
+from hashell.planning.failures.output import FailureOutput
 from hashell.session.session import Session
 from hashell.status.overview import report_of
 from hashell.views.redaction.free_text import heard

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.errors import Refused
 from hashell.outcomes import NOTE, StatusReport
-from hashell.planning.activity import under_way
+from hashell.planning.waiting.activity import under_way
 from hashell.session.session import Session
 from hashell.status.events import events
 from hashell.status.monitoring.figures import figures

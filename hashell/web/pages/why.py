@@ -7,8 +7,8 @@ from collections.abc import Iterable, Iterator
 from hashell.configuration.objects import resource_of
 from hashell.outcomes import Why
 from hashell.outcomes.explanation import Contribution, Explanation, NodeScore
+from hashell.planning.forecast.preview import explain_placement
 from hashell.planning.hindrances import with_hindrances
-from hashell.planning.preview import explain_placement
 from hashell.planning.tickets import tickets_of
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.planning.failure_words import words_for
+from hashell.planning.failures.words import words_for
 from hashelld.agents.classes import interpret
 from hashelld.agents.shims import LOG_PREFIX
 from hashelld.cib.document import Cib

@@ -11,7 +11,7 @@ from tests.limits.trial import trial
 from tests.shell.status.findings.situations import DUMMY, Scene
 
 
-@trial("hashell.planning.failure_output.QUESTIONS_MAX", place="no start", is_refusal=False)
+@trial("hashell.planning.failures.output.QUESTIONS_MAX", place="no start", is_refusal=False)
 def outputs(amount: int, _folder: Path) -> str:
     scene, names = Scene(1), [f"app{number}" for number in range(amount)]
     for name in names:

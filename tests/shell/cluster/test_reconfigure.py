@@ -15,7 +15,7 @@ from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import differences, for_nodes, with_timers
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
-from hashell.planning.preview import active
+from hashell.planning.forecast.preview import active
 from hashell.session.intent import Intent
 from hashelld.config.file import to_settings
 from hashelld.config.timers import TIMER_SETS

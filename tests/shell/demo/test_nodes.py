@@ -17,7 +17,7 @@ from hashell.demo.nodes import DemoCluster
 from hashell.errors import NoSuch, Refused, Unreachable, Usage
 from hashell.grammar.complete import complete
 from hashell.outcomes import FencingHealth, Message, Planned, Table
-from hashell.planning.preview import active
+from hashell.planning.forecast.preview import active
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session

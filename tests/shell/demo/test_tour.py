@@ -18,7 +18,7 @@ from hashell.client.connect import choose, connect, keep_going
 from hashell.client.demo_folder import demo_of
 from hashell.demo.nodes import DemoCluster
 from hashell.grammar.complete import complete
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.settings import DEMO_FOLDER

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.outcomes import Change
-from hashell.planning.changes import changes_of, steps_of, untouched
+from hashell.planning.forecast.changes import changes_of, steps_of, untouched
 from hashelld.model.action import Action, ActionKind
 from hashelld.policy.graph import Transition
 

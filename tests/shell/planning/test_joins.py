@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Failed, Refused, TimedOut
-from hashell.planning.wait import settle
+from hashell.planning.waiting.wait import settle
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session

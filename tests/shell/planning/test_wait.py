@@ -8,8 +8,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import TimedOut
-from hashell.planning.activity import ended, under_way
-from hashell.planning.wait import QUIET_S, settle
+from hashell.planning.waiting.activity import ended, under_way
+from hashell.planning.waiting.wait import QUIET_S, settle
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.views.progress import Progress

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Listing, Message, Simulated, Simulation, Table, Why
 from hashell.outcomes.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashell.outcomes.status import Instance, NodeLine, OperationLine, TicketLine
-from hashell.planning.changes import planned
+from hashell.planning.forecast.changes import planned
 from hashell.views.as_json import SCHEMA, plain, to_json
 from hashell.views.layout import width_of
 from hashell.views.render import render, show

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.language.lower import read_cib
 from hashell.outcomes import Outcome
-from hashell.planning.wait import settle_all
+from hashell.planning.waiting.wait import settle_all
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.retry import Patience

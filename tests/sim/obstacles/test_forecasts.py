@@ -9,8 +9,8 @@ import pytest
 from hashell.configuration.objects import with_attribute, with_meta
 from hashell.errors import Unreachable
 from hashell.language.lower import read_cib
-from hashell.planning.consequences import forecast
-from hashell.planning.forecasts import Forecast, forecast_of_dc
+from hashell.planning.forecast.consequences import forecast
+from hashell.planning.forecast.forecasts import Forecast, forecast_of_dc
 from hashell.run import run_line
 from hashell.session.intent import Intent
 from hashell.session.session import Session

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.planning.consequences import forecast
-from hashell.planning.preview import active
+from hashell.planning.forecast.consequences import forecast
+from hashell.planning.forecast.preview import active
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.model.ids import NodeId

@@ -142,7 +142,7 @@ def wait(job: Job) -> Asking:
         raise PcsRefused("there is nothing to wait for: no cluster carries out a file or a shadow")
 
     def waited(session: Session) -> Shown:
-        from hashell.planning.wait import settle_all
+        from hashell.planning.waiting.wait import settle_all
 
         try:
             settle_all(session, timeout_ms=limit_ms or WAIT_MS)

@@ -7,8 +7,8 @@ from collections import Counter
 import msgspec
 from msgspec.structs import replace
 
-from hashell.planning.changes import planned
-from hashell.planning.preview import active, until_idle
+from hashell.planning.forecast.changes import planned
+from hashell.planning.forecast.preview import active, until_idle
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import with_members
 from hashelld.cib.view import ClusterView

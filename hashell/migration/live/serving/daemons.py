@@ -12,7 +12,7 @@ from hashell.cluster.reconfigure.watch import places_of
 from hashell.cluster.waiting import STEADY_S, Streak, await_status
 from hashell.errors import Failed
 from hashell.migration.live.serving.places import rising_s, services_in
-from hashell.planning.failures import failures_of
+from hashell.planning.failures.reported import failures_of
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.diff import difference

@@ -36,7 +36,7 @@ from hashell.migration.live.serving.old import OLD_STACKS, OldNode, addresses_of
 from hashell.migration.live.serving.record import FILE, ImportRecord
 from hashell.migration.live.stacks import HASHELLD_STACK, Stack
 from hashell.migration.live.steps import Step, is_frozen
-from hashell.planning.consequences import forecast
+from hashell.planning.forecast.consequences import forecast
 from hashell.planning.interruptions import interrupted
 from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until

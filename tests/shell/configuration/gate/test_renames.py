@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.planning.consequences import forecast
-from hashell.planning.renames import dangers_of_renames
+from hashell.planning.forecast.consequences import forecast
+from hashell.planning.forecast.renames import dangers_of_renames
 from hashell.session.intent import Intent
 from hashelld.cib.edit import Delete, Put
 from tests.build import cluster, configuration

@@ -8,7 +8,7 @@ from hashell.outcomes import Message
 from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import Away, away_from_home
 from hashell.planning.failback.failovers import read_past
-from hashell.planning.preview import active
+from hashell.planning.forecast.preview import active
 from hashell.planning.prospects import located
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire

@@ -19,9 +19,9 @@ from collections.abc import Collection, Iterable, Sequence
 import msgspec
 
 from hashell.errors import HashellError
-from hashell.planning.consequences import changed
-from hashell.planning.failures import Failure, failures_since
-from hashell.planning.work import Place, Work, begun, caused, failing_in, to_come, tried_in_vain
+from hashell.planning.failures.reported import Failure, failures_since
+from hashell.planning.forecast.consequences import changed
+from hashell.planning.waiting.work import Place, Work, begun, caused, failing_in, to_come, tried_in_vain
 from hashell.session.goals import Want
 from hashell.session.intent import Intent
 from hashell.session.running import Stage
@@ -100,7 +100,7 @@ def told_failures(session: Session, before: StatusIs | None) -> tuple[str, ...]:
     failures = own_failures(session, before)
     if not failures:
         return ()
-    from hashell.planning.failure_causes import failures_in_words
+    from hashell.planning.failures.causes import failures_in_words
 
     return tuple(f"{name}: {text}" for name, text in failures_in_words(session, failures).items())
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hashell.planning import whatif
 from hashell.planning.engine import briefly
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.forecasts import Forecast
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashelld.cib.document import Cib

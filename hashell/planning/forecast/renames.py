@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.planning.forecasts import Forecast
+from hashell.planning.forecast.forecasts import Forecast
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, is_device
 from hashelld.forecast.course import essence_of

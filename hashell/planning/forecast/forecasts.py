@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.errors import HashellError
-from hashell.planning.changes import joined, planned
+from hashell.planning.forecast.changes import joined, planned
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashell.session.session import Session

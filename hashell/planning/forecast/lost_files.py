@@ -23,7 +23,7 @@ def lost_for_managed(view: ClusterView, status: StatusIs, intent: Intent) -> lis
     lost = list(_lost(status))
     if not lost:
         return []
-    from hashell.planning.consequences import changed
+    from hashell.planning.forecast.consequences import changed
 
     resumed = _where_managed(view, is_managed=False) & _where_managed(changed(view, intent), is_managed=True)
     concerned = ((one, tuple(name for name in one.resources if (name, one.node) in resumed)) for one in lost)

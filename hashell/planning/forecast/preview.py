@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from hashell.outcomes import Planned, Why
 from hashell.outcomes.explanation import Explanation
-from hashell.planning.changes import joined, planned
 from hashell.planning.engine import briefly, next_plan, plan
 from hashell.planning.explain import explain
+from hashell.planning.forecast.changes import joined, planned
 from hashell.planning.holds import holds_in
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running

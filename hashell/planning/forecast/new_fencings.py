@@ -30,7 +30,7 @@ def new_fencings(view: ClusterView, status: StatusIs, intent: Intent) -> dict[No
     leaving = intent.events[:1] if intent.stops and properties(view.cib).no_quorum is NoQuorum.SUICIDE else ()
     if not (leaving or is_any_at_risk(edited(view.cib, intent.edits), nodes)):
         return {}
-    from hashell.planning.consequences import changed
+    from hashell.planning.forecast.consequences import changed
 
     after = changed(leaving[0](before) if leaving else before, intent)
     planned = _planned(after)

@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from hashell.planning.failure_output import FailureOutput, Output, has_output
-from hashell.planning.failure_words import words_for
-from hashell.planning.failures import Failure
+from hashell.planning.failures.output import FailureOutput, Output, has_output
+from hashell.planning.failures.reported import Failure
+from hashell.planning.failures.words import words_for
 from hashell.planning.lacks import Lacks, Missing
 from hashell.session.retry import NotYet, wait_until
 from hashell.session.session import Session

@@ -49,7 +49,7 @@ def failed_starts(view: ClusterView, incidents: Sequence[Incident]) -> list[Fail
     last = {key: one for key, one in last.items() if one.awaits_repair}
     if not last:
         return []
-    from hashell.planning.failure_words import words_for
+    from hashell.planning.failures.words import words_for
     from hashell.views.incident_text import result_of
 
     for resource, node, at_ms in _signs_of_work(view, incidents):

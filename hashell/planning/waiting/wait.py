@@ -8,14 +8,14 @@ from typing import Final, NoReturn
 from msgspec.structs import replace
 
 from hashell.errors import Failed, TimedOut
-from hashell.planning.activity import ended, operation_of, under_way, with_inherited
 from hashell.planning.engine import plan
-from hashell.planning.joins import held_by_joins, joining, unproven_stops
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import obstacles_of, problems_of, told
-from hashell.planning.promotions import clone_with_roles, is_score_awaited
-from hashell.planning.reach import Reach, reach_of, told_failures
-from hashell.planning.work import Work, begun, to_come, work_of
+from hashell.planning.waiting.activity import ended, operation_of, under_way, with_inherited
+from hashell.planning.waiting.joins import held_by_joins, joining, unproven_stops
+from hashell.planning.waiting.promotions import clone_with_roles, is_score_awaited
+from hashell.planning.waiting.reach import Reach, reach_of, told_failures
+from hashell.planning.waiting.work import Work, begun, to_come, work_of
 from hashell.session.goals import Want
 from hashell.session.retry import Clock, EventClock, NotYet, wait_until
 from hashell.session.running import Stage

@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hashell.planning.consequences import changed, finished
-from hashell.planning.preview import active, until_idle
+from hashell.planning.forecast.consequences import changed, finished
+from hashell.planning.forecast.preview import active, until_idle
 from hashell.session.intent import Intent
 from hashelld.cib.resources import containers_of
 from hashelld.cib.view import ClusterView, NodeView

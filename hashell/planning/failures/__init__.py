@@ -1,0 +1,1 @@
+"""Failed operations: what the nodes report, their output, and the causes in words."""

@@ -1,0 +1,1 @@
+"""What would follow from a change: the preview of its plan, and what stops or is fenced."""

@@ -1,0 +1,1 @@
+"""Waiting until the cluster has done what a command asked for, and saying what it does meanwhile."""
