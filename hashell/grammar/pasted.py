@@ -9,7 +9,7 @@ from typing import Final
 from hashell.errors import Refused
 from hashell.grammar.registry import EVERYWHERE, LEVELS, summaries
 from hashell.grammar.words import glue, is_continued
-from hashell.views.continuation import NEW_STATEMENT
+from hashell.views.listings.continuation import NEW_STATEMENT
 
 
 _LEVELS: Final = "|".join(name for name in LEVELS if name not in ("", EVERYWHERE))

@@ -48,17 +48,17 @@ _VIEWS: Final = {
     Message: ("hashell.views.tables", "render_said"),
     Table: ("hashell.views.tables", "render_table"),
     Incidents: ("hashell.views.tables", "render_incidents"),
-    Listing: ("hashell.views.listing", "render_listing"),
+    Listing: ("hashell.views.listings.listing", "render_listing"),
     Help: ("hashell.views.help", "render_help"),
     Dependencies: ("hashell.views.trees", "render_dependencies"),
     Description: ("hashell.views.description", "render_description"),
     StatusReport: ("hashell.views.status", "render_status"),
-    Planned: ("hashell.views.plan", "render_plan"),
+    Planned: ("hashell.views.plans.plan", "render_plan"),
     Why: ("hashell.views.why", "render_why"),
-    Simulation: ("hashell.views.simulation", "render_simulation"),
-    Readiness: ("hashell.views.readiness", "render_readiness"),
-    FencingHealth: ("hashell.views.fencing", "render_fencing"),
-    Checked: ("hashell.views.check", "render_check"),
+    Simulation: ("hashell.views.plans.simulation", "render_simulation"),
+    Readiness: ("hashell.views.checks.readiness", "render_readiness"),
+    FencingHealth: ("hashell.views.checks.fencing", "render_fencing"),
+    Checked: ("hashell.views.checks.check", "render_check"),
 }
 """The module and function for each outcome; only the one that is needed is imported."""
 
@@ -136,7 +136,7 @@ def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
     if as_json:
         return clean_json(to_json(outcome).decode()) + "\n"
     if type(outcome) is Listing and theme.width < WIDTH_PIPE:
-        from hashell.views.listing import folded
+        from hashell.views.listings.listing import folded
 
         outcome = folded(outcome, theme.width)
     lines = render(outcome, theme)

@@ -136,7 +136,7 @@ def test_daily_commands_load_no_policy_engine_while_the_cluster_rests(daemon: Da
 
     def is_light(line: str, printed: str) -> bool:
         heavy = {"hashelld.policy.state.situation", "hashelld.takeover.coverage", "hashell.language.format"}
-        heavy |= {"hashelld.agents.classes", "hashell.grammar.helptext", "hashell.views.readiness"}
+        heavy |= {"hashelld.agents.classes", "hashell.grammar.helptext", "hashell.views.checks.readiness"}
         return heavy.isdisjoint(loaded_by(daemon, line, printed))
 
     assert any(is_light("check --timeout 60s", "every service runs") for _ in range(5))

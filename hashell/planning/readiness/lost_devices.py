@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.outcomes.readiness import Loss, LossKind
 from hashell.planning.readiness.takeover import Cluster
-from hashell.views.readiness import about, some
+from hashell.views.checks.readiness import about, some
 from hashelld.cib.properties import properties
 from hashelld.model.agents.abilities import is_board
 from hashelld.model.ids import NodeId

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hashell.outcomes import Readiness
-from hashell.views.readiness import NAMES_MAX, some
+from hashell.views.checks.readiness import NAMES_MAX, some
 from hashelld.cib.resources import ping_nodes_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.addresses.hosts import is_host

@@ -20,7 +20,7 @@ from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import blocked_writes, unchecked
 from hashell.planning.tickets import depending, ticket_lines
 from hashell.planning.uncontrolled import Uncontrolled, uncontrolled
-from hashell.views.readiness import NAMES_MAX, some
+from hashell.views.checks.readiness import NAMES_MAX, some
 from hashelld.cib.diagnostic import suggest
 from hashelld.cib.holds import holding, last_primaries
 from hashelld.cib.view import ClusterView

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import settling
-from hashell.views.readiness import NAMES_MAX, some
+from hashell.views.checks.readiness import NAMES_MAX, some
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView

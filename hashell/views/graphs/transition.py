@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.views.action_text import phrase
 from hashell.views.graphs.drawing import Drawing, Line, Spot
+from hashell.views.plans.action_text import phrase
 from hashelld.model.action import Action, ActionKind
 from hashelld.policy.graph import Transition
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.outcomes import Change, Planned
-from hashell.views.plan import beside, hindered
+from hashell.views.plans.plan import beside, hindered
 from hashell.web.pages.change import difference
 from hashell.web.pages.markup import Html, Inside, joined, tag
 from hashell.web.pages.parts import grid

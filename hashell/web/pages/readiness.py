@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Survival
-from hashell.views.readiness import remarks, rows_of
+from hashell.views.checks.readiness import remarks, rows_of
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import grid, state

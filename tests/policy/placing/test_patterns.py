@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.views.action_text import phrase
+from hashell.views.plans.action_text import phrase
 from hashelld.cib.view import ClusterView, Stack
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of

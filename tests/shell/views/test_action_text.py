@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.views.action_text import phrase, verb_of
+from hashell.views.plans.action_text import phrase, verb_of
 from hashelld.model.action import Action, ActionKind
 
 

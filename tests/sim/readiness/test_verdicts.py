@@ -8,7 +8,7 @@ from hashell.outcomes import CRITICAL, Finding, Readiness
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.findings.find import critical_fault
-from hashell.views.check import render_check
+from hashell.views.checks.check import render_check
 from hashelld.model.ids import NodeId
 from tests.shell.memory import TestPrograms
 from tests.sim.checks.witness import SimClient

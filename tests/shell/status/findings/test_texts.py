@@ -12,7 +12,7 @@ from hashell.outcomes import Checked, CheckState, Listing, StatusReport, Table
 from hashell.status.overview import report_of
 from hashell.terminal.prompt.toolbar import toolbar
 from hashell.views.as_json import to_json
-from hashell.views.check import render_check
+from hashell.views.checks.check import render_check
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.cib.view import Stack

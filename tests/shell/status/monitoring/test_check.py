@@ -15,7 +15,7 @@ from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.monitoring.ranges import parse_range
 from hashell.status.monitoring.time_limit import time_limit
-from hashell.views.check import render_check
+from hashell.views.checks.check import render_check
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from tests.shell.memory import MemoryClient, Shell

@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.outcomes import Listing
-from hashell.views.folding import folded_prose, folded_statement
+from hashell.views.listings.folding import folded_prose, folded_statement
 from hashell.views.theme import Style, Theme
 from hashelld.model.pattern import pattern
 
@@ -28,7 +28,7 @@ def render_listing(listing: Listing, theme: Theme) -> list[str]:
     if not theme.has_colour:
         return text.split("\n") if text else []
     if listing.language == "diff" and text:
-        from hashell.views.differences import painted_diff
+        from hashell.views.listings.differences import painted_diff
 
         return painted_diff(text.split("\n"), theme)
     paint = {"crm": _crm, "xml": _xml}.get(listing.language, _plain)

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.outcomes import Change, Planned
 from hashell.views.layout import Cell, columns, one_line, paragraph
-from hashell.views.listing import render_diff
+from hashell.views.listings.listing import render_diff
 from hashell.views.messages import fitted
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import ActionKind

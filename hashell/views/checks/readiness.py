@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Fate, FateKind, Loss, LossKind, Survival
-from hashell.views.deep_check import render_deep_check
+from hashell.views.checks.deep_check import render_deep_check
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashelld.model.wording import by_count, shortened

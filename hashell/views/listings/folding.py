@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.views.continuation import may_begin_continuation
 from hashell.views.layout import width_of
+from hashell.views.listings.continuation import may_begin_continuation
 from hashelld.model.pattern import pattern
 
 

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from typing import Final
 
 from hashell.outcomes import Planned, Simulated, Simulation
-from hashell.views.action_text import phrase, verb_of
 from hashell.views.layout import Cell, columns, one_line, paragraph
-from hashell.views.plan import NAMES_MAX, render_blocked, render_changes
+from hashell.views.plans.action_text import phrase, verb_of
+from hashell.views.plans.plan import NAMES_MAX, render_blocked, render_changes
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import Action, ActionKind
 

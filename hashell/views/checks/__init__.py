@@ -1,0 +1,1 @@
+"""Shows the verdicts of `check`, of `cluster readiness`, and about fencing."""

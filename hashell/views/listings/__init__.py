@@ -1,0 +1,1 @@
+"""Shows configurations, XML and diffs: highlighted, and folded to the terminal's width."""

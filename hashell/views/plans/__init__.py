@@ -1,0 +1,1 @@
+"""Shows what the cluster would do: plans, simulations, and single actions."""

@@ -1,0 +1,1 @@
+"""Shows what a long command has done, and what it waits for."""
