@@ -8,13 +8,13 @@ from typing import Annotated
 from hashell.configuration.agents import agents_of, described, validate
 from hashell.editing.checks.agents import is_needed
 from hashell.errors import Incomplete, Refused
+from hashell.grammar.completion.values import SET_BY_CLUSTER
 from hashell.grammar.kinds import AgentName, Kind, agent_candidates, choice
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.topics import DEVICE_TOPICS
 from hashell.grammar.value_kinds import AgentParameter
-from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.diagnostic import suggest

@@ -21,11 +21,11 @@ from hashell.configuration.checks import TYPED, Origin, check_change, refuse, re
 from hashell.configuration.objects import carry_out
 from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Incomplete, Usage
+from hashell.grammar.completion.values import by_name
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.grammar.values import by_name
 from hashell.grammar.words import join
 from hashell.language.lower import Mode, lower
 from hashell.language.parse import parse_text

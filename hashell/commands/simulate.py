@@ -8,10 +8,10 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch
+from hashell.grammar.completion.rules import moments
 from hashell.grammar.kinds import BadWord, Kind, Use, choice, node_candidates, path, ticket_candidates
 from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
-from hashell.grammar.rules import moments
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.planning.assumptions import Assumptions

@@ -13,13 +13,13 @@ from hashell.generate.markdown import code, example, page, sentence, table, text
 from hashell.generate.pcs import pcs_page
 from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
+from hashell.grammar.completion.shells import GLOBAL_OPTIONS
+from hashell.grammar.completion.statements import STATEMENTS
 from hashell.grammar.daily import ways_text
 from hashell.grammar.helptext import continued, is_statement
 from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import DRY_RUN
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands_of
-from hashell.grammar.shells import GLOBAL_OPTIONS
-from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.syntax import WORDS, syntax_of, words_of
 from hashell.grammar.topics import DEVICE_TOPICS, Topic
 from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE

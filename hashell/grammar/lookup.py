@@ -9,7 +9,7 @@ from typing import Final
 from hashell.distributions import own_os_release
 from hashell.errors import Usage
 from hashell.grammar.bind import Target, names_at, own_or_top
-from hashell.grammar.complete import names_offered
+from hashell.grammar.completion.complete import names_offered
 from hashell.grammar.daily import usual_for
 from hashell.grammar.elsewhere import aliased, elsewhere, named
 from hashell.grammar.helptext import all_help, command_help, continued, help_of, level_help, wrapped

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Annotated, Final
 
+from hashell.grammar.completion.values import names_of, values_of
 from hashell.grammar.kinds import Kind
 from hashell.grammar.offers import Hint, Offers, Stem, unused
 from hashell.grammar.scope import Scope
-from hashell.grammar.values import names_of, values_of
 from hashell.outcomes import Candidate
 from hashelld.model.resource import Clone, Primitive, Template, pairs_of
 from hashelld.model.secrecy.texts import masked_value
@@ -20,7 +20,7 @@ _SET: Final = "set"
 
 def known(scope: Scope, section: str, owner: str) -> list[Candidate]:
     """The names that a section of a resource or node can have, each with its values."""
-    from hashell.grammar import values
+    from hashell.grammar.completion import values
 
     if section == PARAMS:
         return values.parameters(scope, values.agent_name(scope, owner))
@@ -30,7 +30,7 @@ def known(scope: Scope, section: str, owner: str) -> list[Candidate]:
 
 
 def _given(scope: Scope, section: str, owner: str, *, is_node: bool = False) -> dict[str, str]:
-    from hashell.grammar import values
+    from hashell.grammar.completion import values
 
     if section == TRANSIENT:
         return dict(values.transient_attributes(scope, owner))
@@ -83,7 +83,7 @@ def value_paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
 
 
 def _at_path(scope: Scope, before: tuple[str, ...]) -> Offers:
-    from hashell.grammar import values
+    from hashell.grammar.completion import values
 
     owners = [one.id for one in scope.cib().resources if before[0].startswith(f"{one.id}.")]
     owner = max(owners, key=len, default="")
@@ -97,14 +97,14 @@ def _at_path(scope: Scope, before: tuple[str, ...]) -> Offers:
 
 
 def _of_agent(scope: Scope, before: tuple[str, ...]) -> Offers:
-    from hashell.grammar import values
+    from hashell.grammar.completion import values
 
     return unused(values.parameters(scope, before[0]), before[1:])
 
 
 def operations(scope: Scope, before: tuple[str, ...]) -> Offers:
     """The operations of the resource that the first word names."""
-    from hashell.grammar import values
+    from hashell.grammar.completion import values
 
     return values.operations(scope.agents.metadata(values.agent_name(scope, before[0])))
 

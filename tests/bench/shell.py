@@ -25,7 +25,7 @@ import msgspec
 import pexpect
 
 from hashell.client.offline import OfflineClient
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.session.session import Session
 from hashell.terminal.prompt.cluster_events import Watch, WatchedScope
 from hashelld.wire.client import CibIs, GetCib

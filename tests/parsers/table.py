@@ -30,7 +30,7 @@ from hashell.errors import HashellError, Refused
 from hashell.files import read_file
 from hashell.grammar.bind import resolve
 from hashell.grammar.classify import classify
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.lines import first_step
 from hashell.grammar.pasted import as_typed, is_unfinished, script, unfolded
 from hashell.grammar.words import join, split

@@ -6,8 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Usage
-from hashell.grammar.complete import narrowed
-from hashell.grammar.shells import answer
+from hashell.grammar.completion.complete import narrowed
+from hashell.grammar.completion.shells import answer
 from hashell.outcomes import Candidate
 from hashell.views.render import written
 from hashell.views.theme import Theme

@@ -13,7 +13,7 @@ import pytest
 
 from hashell.client.draft_files import FileDraftStore
 from hashell.errors import Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.language.format import format_cib
 from hashell.outcomes import Listing, Message, Planned, StatusReport, Table
 from hashell.session.draft import Stayed

@@ -88,7 +88,7 @@ In the shell:
 - Talk to a daemon: `hashell/client/zmq.py`
 - Say that an answer is of a shadow or file: `hashell/session/source.py`
 - Choose the client: `hashell/client/connect.py`
-- Say what fits at the cursor, for the prompt and other shells: `hashell/grammar/complete.py`
+- Say what fits at the cursor, for the prompt and other shells: `hashell/grammar/completion/complete.py`
 - Say what a refused line was meant to be: `hashell/compat/corrections.py`
 - Put a constraint into words: `hashell/configuration/constraint_words.py`
 - Say which commands are daily ones, and which of several ways is the usual one: `hashell/grammar/daily.py`

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 def print_completions(session: Session, line: str, *, wants_names: bool) -> int:
     """Print the completions for a line, one on each line, with a tab before its description."""
-    from hashell.grammar.complete import complete, matching
+    from hashell.grammar.completion.complete import complete, matching
 
     if wants_names:  # This asks only for the configuration.
         *before, partial = line.split(" ")
@@ -40,7 +40,7 @@ def print_completions(session: Session, line: str, *, wants_names: bool) -> int:
 
 def answer_tab(shell: str, line: str, details: list[str]) -> int:
     """Print what fits at the end of a command line of another shell."""
-    from hashell.grammar.shells import answer, program_choice
+    from hashell.grammar.completion.shells import answer, program_choice
 
     environment = dict(os.environ)
     wanted: list[Hosts] = []

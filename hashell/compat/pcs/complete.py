@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.compat.pcs.slots import next_slots
 from hashell.compat.pcs.table import Row, find, next_words
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.grammar.kinds import (
     agent_candidates,
     constraint_candidates,

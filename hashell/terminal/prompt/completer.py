@@ -1,4 +1,4 @@
-"""The completion menu: an adapter from `grammar.complete` to prompt_toolkit."""
+"""The completion menu: an adapter from `grammar.completion.complete` to prompt_toolkit."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
 
-from hashell.grammar.complete import SHOWN_MAX, as_typed, choice_on_line, is_finished, label_of, word_start
+from hashell.grammar.completion.complete import SHOWN_MAX, as_typed, choice_on_line, is_finished, label_of, word_start
 from hashell.grammar.lines import last_command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import split

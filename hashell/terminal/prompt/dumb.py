@@ -10,7 +10,7 @@ from typing import TextIO
 from prompt_toolkit.history import History
 
 from hashell.files import typed_line
-from hashell.grammar.complete import SHOWN_MAX, choice_on_line
+from hashell.grammar.completion.complete import SHOWN_MAX, choice_on_line
 from hashell.grammar.pasted import is_unfinished
 from hashell.grammar.scope import Scope
 from hashell.terminal.prompt.explain import explain

@@ -7,11 +7,11 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.grammar.bind import resolve
-from hashell.grammar.complete import choice_on_line, word_start
+from hashell.grammar.completion.complete import choice_on_line, word_start
+from hashell.grammar.completion.statements import STATEMENTS
+from hashell.grammar.completion.values import is_fence_agent, mark_of
 from hashell.grammar.helptext import level_help
 from hashell.grammar.scope import Scope
-from hashell.grammar.statements import STATEMENTS
-from hashell.grammar.values import is_fence_agent, mark_of
 from hashell.grammar.words import Word, split
 from hashell.outcomes import Candidate
 from hashell.views.layout import Cell, columns, paragraph

@@ -13,7 +13,7 @@ from hashell.configuration.redefinition import redefined
 from hashell.editing.checks.agents import verify_agents
 from hashell.errors import HashellError
 from hashell.grammar.bind import bind, meant
-from hashell.grammar.complete import choice_at, choice_on_line, word_start
+from hashell.grammar.completion.complete import choice_at, choice_on_line, word_start
 from hashell.grammar.lines import CLEAR, first_sign
 from hashell.grammar.mistake import BadLine, Mistake
 from hashell.grammar.scope import Scope

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.editing.checks.agents import is_needed
 from hashell.editing.setting import is_conditional, with_plain_value
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.grammar.offers import Stem
 from hashell.outcomes import Candidate
 from hashell.session.session import Session

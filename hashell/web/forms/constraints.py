@@ -6,9 +6,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.grammar import constraints, values
+from hashell.grammar.completion import constraints, values
+from hashell.grammar.completion.rules import ROLES, SCORES
 from hashell.grammar.offers import Offers, OfResource, Stem
-from hashell.grammar.rules import ROLES, SCORES
 from hashell.language.format_sets import Ids, format_rule
 from hashell.language.parse import parse_text
 from hashell.outcomes import Candidate

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final
 
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.grammar.offers import Files, Hint, Offers, Stem
 from hashell.language.lower import kind_name
 from hashell.outcomes import Candidate

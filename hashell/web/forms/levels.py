@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.web.forms.commands import change_of

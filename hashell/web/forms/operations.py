@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.grammar.offers import words
 from hashell.session.session import Session
 from hashell.settings import HASHELLD

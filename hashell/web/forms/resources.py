@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hashell.configuration.agent_checks import DESCRIBED
 from hashell.configuration.agents import agent_of
 from hashell.errors import NoSuch
+from hashell.grammar.completion.statements import free_resources
 from hashell.grammar.offers import words
-from hashell.grammar.statements import free_resources
 from hashell.session.session import Session
 from hashell.web.forms.attributes import ask_meta, ask_parameters
 from hashell.web.forms.commands import change_of

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hashell.cluster import config_files
 from hashell.errors import Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.outcomes import Message
 from hashelld.config.file import load
 from hashelld.wire.client import ChangeQuorum, ForceStart

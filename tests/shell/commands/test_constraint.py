@@ -7,7 +7,7 @@ import json
 import pytest
 
 from hashell.errors import Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.mistake import BadLine
 from hashell.outcomes import Message, Planned
 from tests.shell.memory import WEB, Shell

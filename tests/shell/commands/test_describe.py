@@ -7,7 +7,7 @@ import json
 import pytest
 
 from hashell.errors import Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.main import main
 from hashell.terminal.mon.lines import result_of
 from hashell.terminal.mon.panes import description_of, lines_of

@@ -11,7 +11,7 @@ import pytest
 from hashell.cluster.recipes import catalog
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.errors import Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, Table
 from hashelld.cib.diagnostic import errors

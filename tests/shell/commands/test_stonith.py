@@ -6,7 +6,7 @@ import pytest
 
 from hashell.cluster.fence_check.summary import concerning
 from hashell.errors import Refused
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.mistake import BadLine
 from hashell.outcomes import CRITICAL, FencingHealth, Finding, Incidents, Table
 from hashell.outcomes.fencing import LastFenced, PowerAnswer, PowerState

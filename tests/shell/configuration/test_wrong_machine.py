@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.configuration.checks import check_all
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.run import run_line
 from tests.build import configuration
 from tests.shell.configuration.gate.steps import said, shown

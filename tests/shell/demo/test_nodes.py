@@ -15,7 +15,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.cluster.init.run import carry_out
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import NoSuch, Refused, Unreachable, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.outcomes import FencingHealth, Message, Planned, Table
 from hashell.planning.forecast.preview import active
 from hashell.run import run_line

@@ -17,7 +17,7 @@ from hashell.client.agents import InstalledAgents, default_places
 from hashell.client.connect import choose, connect, keep_going
 from hashell.client.demo_folder import demo_of
 from hashell.demo.nodes import DemoCluster
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.planning.waiting.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session

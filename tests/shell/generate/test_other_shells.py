@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 
 from hashell.api.cli.options import FLAGS, VALUES
-from hashell.grammar.complete import choice_at
+from hashell.grammar.completion.complete import choice_at
+from hashell.grammar.completion.shells import DAEMON_COMMANDS, GLOBAL_OPTIONS, answer, program_choice
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import all_commands
-from hashell.grammar.shells import DAEMON_COMMANDS, GLOBAL_OPTIONS, answer, program_choice
 from hashell.grammar.words import split
 from hashelld.cli import _parser
 from tests.shell.grammar.places import EVERYTHING, full_session

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hashell.errors import Unreachable
-from hashell.grammar.complete import choice_at, complete, word_start
+from hashell.grammar.completion.complete import choice_at, complete, word_start
 from tests.shell.grammar.scene import MemoryClient, cib_of, session_of
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.grammar.bind import call_at
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.daily import TASKS, WAYS, daily_words
 from hashell.grammar.helptext import command_help, usage_help
 from hashell.grammar.registry import EVERYWHERE, LEVELS, all_commands, summaries

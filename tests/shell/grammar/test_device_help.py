@@ -7,7 +7,7 @@ import re
 import pytest
 
 from hashell.client.agents import InstalledAgents
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.terminal.prompt.explain import explain

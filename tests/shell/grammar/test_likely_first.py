@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Unreachable
-from hashell.grammar.complete import choice_on_line, complete
+from hashell.grammar.completion.complete import choice_on_line, complete
 from hashell.status.overview import node_lines
 from tests.shell.grammar.places import full_session
 from tests.shell.grammar.scene import session_of

@@ -9,11 +9,11 @@ from functools import lru_cache
 import pytest
 
 from hashell.grammar.bind import COMMON
-from hashell.grammar.complete import Choice, as_typed, choice_at
+from hashell.grammar.completion.complete import Choice, as_typed, choice_at
+from hashell.grammar.completion.statements import STATEMENTS
+from hashell.grammar.completion.states import LIKELY_NODES, LIKELY_RESOURCES
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import Command, Parameter, all_commands, commands_of
-from hashell.grammar.statements import STATEMENTS
-from hashell.grammar.states import LIKELY_NODES, LIKELY_RESOURCES
 from hashell.grammar.words import split
 from hashell.language import bundle
 from hashell.language.parse import KEYWORDS, parse_text

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hashell.grammar.bind import names_at
+from hashell.grammar.completion.statements import STATEMENTS
 from hashell.grammar.helptext import WIDTH, command_help, continued, level_help, usage_help
 from hashell.grammar.registry import LEVELS, all_commands, commands_of
-from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.words import glue, split
 
 

@@ -12,7 +12,7 @@ from hashell.api.host.needs import Needs, add_call, parsed
 from hashell.compat.crmsh.lines import run as run_as_crm
 from hashell.grammar.bind import Call, call_of, names_at, resolve
 from hashell.grammar.classify import WordRole, classify
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.lines import first_step
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.registry import EVERYWHERE, LEVELS, all_commands, summaries

@@ -7,7 +7,7 @@ import pytest
 from hashell.distributions import OF_MANUAL
 from hashell.errors import Usage
 from hashell.grammar.bind import call_of
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.search import OPTIONS
 from hashell.grammar.topics import TOPICS, topic_of
 from hashell.run import run_line

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from hashell.errors import Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.views.render import written
 from hashell.views.theme import Theme
 from tests.shell.memory import WEB, Shell

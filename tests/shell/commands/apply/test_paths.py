@@ -9,7 +9,7 @@ import pytest
 
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import given_input
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from tests.shell.commands.apply.steps import CLUSTER, applied, said, stored, written
 from tests.shell.memory import Shell
 

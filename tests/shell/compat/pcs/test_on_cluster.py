@@ -7,7 +7,7 @@ import re
 import pytest
 
 from hashell.errors import Refused
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.outcomes import Listing, Message
 from hashelld.model.resource import Primitive, value_of
 from tests.shell.memory import Shell

@@ -11,7 +11,7 @@ import pytest
 
 from hashell.client.shadow import FileShadows
 from hashell.errors import HashellError, Refused, Usage
-from hashell.grammar.complete import complete
+from hashell.grammar.completion.complete import complete
 from hashell.grammar.registry import all_commands
 from hashell.grammar.words import split
 from hashell.outcomes import Planned

@@ -7,10 +7,11 @@ from functools import partial
 from typing import Final
 
 from hashell.errors import HashellError
-from hashell.grammar import administration, constraints, machine, values
+from hashell.grammar import machine
+from hashell.grammar.completion import administration, constraints, values
+from hashell.grammar.completion.rules import ROLES, RULE, in_rule
 from hashell.grammar.kinds import agent_candidates, object_candidates, resource_candidates
 from hashell.grammar.offers import ABSOLUTE_FILES, END, Hint, Offers, Past, Stem, pair, unused, words
-from hashell.grammar.rules import ROLES, RULE, in_rule
 from hashell.grammar.scope import Scope
 from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.grammar import values
+from hashell.grammar.completion import values
+from hashell.grammar.completion.rules import ROLE, ROLES, RULE, SCORES, in_rule
 from hashell.grammar.kinds import resource_candidates, ticket_candidates
 from hashell.grammar.offers import END, Hint, Offers, OfResource, Stem, pair, unused, words
-from hashell.grammar.rules import ROLE, ROLES, RULE, SCORES, in_rule
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import containers_of, is_device, members_of

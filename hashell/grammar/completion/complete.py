@@ -174,7 +174,7 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
     def decorate(found: list[Candidate]) -> list[Candidate]:
         if not any(isinstance(one, OfNode | OfResource) for one in found):
             return found
-        from hashell.grammar.states import with_states
+        from hashell.grammar.completion.states import with_states
 
         return with_states(found, scope, command.path, texts)
 
@@ -182,7 +182,7 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
     if parameter is None or (partial.startswith("--") and not is_value):
         return narrowed(_options(command, given, texts, scope), partial, decorate)
     if command.takes_rest and command.level == "configure":
-        from hashell.grammar.statements import STATEMENTS
+        from hashell.grammar.completion.statements import STATEMENTS
 
         offers = list(STATEMENTS[command.name](scope, texts))
     else:

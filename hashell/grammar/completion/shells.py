@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from hashell.grammar.bind import COMMON, WAIT, is_time
-from hashell.grammar.complete import Choice, choice_at, divide, is_finished, label_of, narrowed
+from hashell.grammar.completion.complete import Choice, choice_at, divide, is_finished, label_of, narrowed
+from hashell.grammar.completion.ssh_hosts import hosts_after
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.offers import FILES, Hint, Offers, Stem, words
 from hashell.grammar.scope import Scope
-from hashell.grammar.ssh_hosts import hosts_after
 from hashell.grammar.words import split
 from hashell.outcomes import Candidate
 from hashelld.model.number import is_number

@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.grammar import values
+from hashell.grammar.completion import values
 from hashell.grammar.kinds import agent_candidates
 from hashell.grammar.offers import Hint, Offers, Stem, pair, unused, words
 from hashell.grammar.scope import Scope

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
-from hashell.grammar import machine, values
+from hashell.grammar import machine
+from hashell.grammar.completion import values
 from hashell.grammar.kinds import object_candidates, resource_candidates
 from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, Stem, pair, several, unused, words
 from hashell.grammar.scope import Scope
