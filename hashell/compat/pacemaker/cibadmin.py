@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.compat.pacemaker import xml_changes
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.documents import empty_document, xml_in
-from hashell.compat.pacemaker.xpath import selected
+from hashell.compat.pacemaker.xml import changes as xml_changes
+from hashell.compat.pacemaker.xml.xpath import selected
 from hashell.compat.run import INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
 from hashelld.answers.cibadmin import CIBADMIN, query, section

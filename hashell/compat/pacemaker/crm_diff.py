@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.documents import xml_in
-from hashell.compat.pacemaker.xml_changes import difference_of
+from hashell.compat.pacemaker.xml.changes import difference_of
 from hashell.compat.run import ERROR, INVALID, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import (

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.pacemaker.failures import clean_up
+from hashell.compat.pacemaker.resources.failures import clean_up
 from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import ATTRIBUTE_FLAGS, COMMON, VERBOSE
 from hashelld.agents.shims.options import SILENT, Command, Known, Options

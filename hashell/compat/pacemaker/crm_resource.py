@@ -8,10 +8,10 @@ from typing import Final
 from hashell.compat.pacemaker import attributes
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.pacemaker.failures import clean_up
 from hashell.compat.pacemaker.output import delivered
-from hashell.compat.pacemaker.resource_moves import relocate
-from hashell.compat.pacemaker.resource_queries import describe
+from hashell.compat.pacemaker.resources.failures import clean_up
+from hashell.compat.pacemaker.resources.moves import relocate
+from hashell.compat.pacemaker.resources.queries import describe
 from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared_resource import BY_HAND, RESOURCE
 from hashelld.agents.shims.options import Options
@@ -44,12 +44,12 @@ def _reply(cluster: Cluster, options: Options) -> Reply:
     if command in ("xml", "raw-xml", "why", "constraints", "stack"):
         return describe(cluster, options)
     if command in BY_HAND:
-        from hashell.compat.pacemaker.resource_agents import call_by_hand
+        from hashell.compat.pacemaker.resources.agents import call_by_hand
 
         return call_by_hand(cluster, options)
     if command in _HERE:
         return _HERE[command](cluster, options) or Reply()
-    from hashell.compat.pacemaker.resource_agents import installed
+    from hashell.compat.pacemaker.resources.agents import installed
 
     return installed(options)
 

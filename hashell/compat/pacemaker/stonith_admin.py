@@ -90,7 +90,7 @@ def _reply(cluster: Cluster, options: Options) -> Reply:
 
 def _of_agents(options: Options) -> Reply:
     from hashell.client.agents import InstalledAgents
-    from hashell.compat.pacemaker.resource_agents import metadata_of
+    from hashell.compat.pacemaker.resources.agents import metadata_of
 
     if "installed" in options:
         return _devices(list(InstalledAgents().types("stonith")))

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered, run
-from hashell.compat.pacemaker.xml_changes import difference_of
+from hashell.compat.pacemaker.xml.changes import difference_of
 from hashell.compat.run import USAGE, Answer
 from hashell.language.lower import read_cib
 from hashelld.cib.xml.document import read_document
