@@ -16,7 +16,7 @@ from hashelld.core.log_lines.events import MESSAGES
 from hashelld.core.log_lines.sentences import SENTENCES, sentence_of
 from hashelld.io.logs.logs import MESSAGES as IO_MESSAGES
 from tests.sim.checks.convergence import converge
-from tests.sim.scenarios.role_steps import add_database, promote
+from tests.sim.scenarios.promotable.role_steps import add_database, promote
 from tests.sim.scenarios.steps import leave, pair, settled
 from tests.sim.world import SimWorld
 

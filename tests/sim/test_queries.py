@@ -12,7 +12,7 @@ from hashell.language.lower import read_cib
 from hashelld.answers.snapshot import SIZE_AT_ONCE_MAX
 from hashelld.cib.edit import Put
 from hashelld.wire.client import AgentAsk, AgentTold, Cleanup, Committed, Done, Refused
-from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, say
+from tests.sim.scenarios.promotable.role_steps import SETTLE_MS, add_database, promote, say
 from tests.sim.scenarios.steps import other, pair, resource_of, settled
 from tests.sim.world import SimWorld
 

@@ -9,7 +9,7 @@ from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from tests.sim.checks.witness import SimClient
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import settled
 from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld

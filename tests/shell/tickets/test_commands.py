@@ -18,7 +18,7 @@ from hashell.web.pages.overview import overview
 from hashell.web.pages.why import why_page
 from hashell.web.values import Viewer
 from tests.shell.tickets.site import Site
-from tests.sim.scenarios.role_steps import add_database, promoted_on
+from tests.sim.scenarios.promotable.role_steps import add_database, promoted_on
 
 
 GRANT = "cluster ticket grant T --yes"

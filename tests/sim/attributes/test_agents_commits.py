@@ -19,7 +19,7 @@ from tests.shell.memory import TestAgents
 from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import mark, with_attribute
-from tests.sim.scenarios.role_steps import add_database, promote, say
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, say
 from tests.sim.scenarios.steps import settled, shown_by, status_of
 from tests.sim.world import SimWorld
 

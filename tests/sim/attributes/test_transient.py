@@ -10,7 +10,7 @@ from tests.sim.configuration import properties
 from tests.sim.faults.guards import Guard, without
 from tests.sim.faults.settings import Faults
 from tests.sim.runs import run_seed
-from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
+from tests.sim.scenarios.promotable.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import confirm_off, finish, leave, other, pair, settled, status_of
 from tests.sim.world import SimWorld
 

@@ -9,8 +9,8 @@ from hashelld.model.ids import NodeId
 from tests.sim.checks.causes import AFTER_DISK_MS, HEALTHY_FOR_MS
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.agents import Process
+from tests.sim.scenarios.fencing.watchdog_steps import ENDED_MS, made, resets
 from tests.sim.scenarios.steps import say, settled, shots
-from tests.sim.scenarios.watchdog_steps import ENDED_MS, made, resets
 from tests.sim.world import SimWorld
 
 

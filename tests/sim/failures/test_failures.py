@@ -13,8 +13,8 @@ from tests.shell.status.findings.situations import DUMMY, Scene, ignored_failure
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.witness import runs_on
 from tests.sim.machines.agents import Running
+from tests.sim.scenarios.promotable.role_steps import add_database, promoted_on
 from tests.sim.scenarios.record_steps import told_by_all
-from tests.sim.scenarios.role_steps import add_database, promoted_on
 from tests.sim.scenarios.steps import shots, starts, status_of
 from tests.sim.snapshots import built_once
 

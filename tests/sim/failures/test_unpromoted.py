@@ -11,7 +11,7 @@ from hashell.views.theme import Theme
 from hashell.web.pages.routes import page
 from hashelld.wire.client import AgentAsk
 from tests.shell.status.findings.situations import DUMMY, Scene
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import status_of
 from tests.sim.snapshots import built_once
 from tests.web.pages.scene import ADMIN

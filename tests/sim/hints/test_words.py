@@ -17,7 +17,7 @@ from tests.shell.status.findings.situations import SITUATIONS, Scene, fencing_fa
 from tests.sim.hints.reader import Reader
 from tests.sim.hints.troubles import PING_RULE
 from tests.sim.modes import Mode
-from tests.sim.scenarios.role_steps import say
+from tests.sim.scenarios.promotable.role_steps import say
 
 
 @pytest.mark.gate

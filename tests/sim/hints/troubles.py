@@ -20,8 +20,8 @@ from tests.sim.hints.reader import Repairs
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import DISABLED, STOPPED, UNIQUE
 from tests.sim.modes import Mode
-from tests.sim.scenarios.hold_steps import after_failover, with_hung_instance
-from tests.sim.scenarios.role_steps import say
+from tests.sim.scenarios.promotable.hold_steps import after_failover, with_hung_instance
+from tests.sim.scenarios.promotable.role_steps import say
 from tests.sim.scenarios.steps import configure
 
 

@@ -15,7 +15,7 @@ from hashelld.model.ids import NodeId
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.faults.settings import NO_FAULTS
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on, say
 from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 

@@ -12,8 +12,8 @@ from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from tests.shell.memory import TestAgents
 from tests.sim.checks.witness import SimClient, runs_on
+from tests.sim.scenarios.fencing.watchdog_steps import made
 from tests.sim.scenarios.steps import pair, settled, status_of
-from tests.sim.scenarios.watchdog_steps import made
 
 
 pytestmark = pytest.mark.gate

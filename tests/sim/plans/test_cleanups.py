@@ -9,8 +9,8 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.client import Cleanup
 from tests.sim.options.trial import WATCHED, Trial, web
 from tests.sim.plans.steps import Calls, put, rest
+from tests.sim.plans.unplannable import Slow
 from tests.sim.scenarios.steps import say, settled
-from tests.sim.unplannable import Slow
 
 
 pytestmark = pytest.mark.gate

@@ -15,8 +15,8 @@ from hashelld.wire.client import Committed, Conflict, GetCib, SetAttribute
 from tests.sim.configuration import mark, primitive, with_attribute, with_target_role
 from tests.sim.machines.clients import Asked
 from tests.sim.plans.steps import Calls, put, rest
+from tests.sim.plans.unplannable import ENDLESS, Slow, Troubled
 from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, shots, status_of
-from tests.sim.unplannable import ENDLESS, Slow, Troubled
 from tests.sim.world import SimWorld
 
 

@@ -13,11 +13,11 @@ from hashelld.core.settings import Watchdog
 from hashelld.wire import work
 from hashelld.wire.client import AgentAsk, AgentTold
 from tests.sim.configuration import mark, primitive, properties
+from tests.sim.plans.unplannable import BOUND_MS, ENDLESS, RAISES, SLOW, SLOW_MS, Troubled
 from tests.sim.runs import configure, converge
 from tests.sim.scenarios.record_steps import crash, home
 from tests.sim.scenarios.steps import finish, other, pair, say, shots, status_of
 from tests.sim.snapshots import built_once
-from tests.sim.unplannable import BOUND_MS, ENDLESS, RAISES, SLOW, SLOW_MS, Troubled
 from tests.sim.world import SimWorld
 
 

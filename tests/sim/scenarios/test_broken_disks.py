@@ -15,8 +15,8 @@ from tests.sim.machines.equipment import PROCESSES
 from tests.sim.modes import Mode
 from tests.sim.plans.steps import put
 from tests.sim.runs import configure
+from tests.sim.scenarios.fencing.watchdog_steps import made, resets
 from tests.sim.scenarios.steps import START_MS, pair, say, settled, shots
-from tests.sim.scenarios.watchdog_steps import made, resets
 from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 

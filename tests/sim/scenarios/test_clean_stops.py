@@ -20,8 +20,8 @@ from hashelld.model.incident import LOST
 from tests.sim.checks.witness import SimClient
 from tests.sim.features.remote.steps import Site
 from tests.sim.modes import Mode
+from tests.sim.scenarios.fencing.watchdog_steps import made
 from tests.sim.scenarios.steps import leave, other, pair, say, settled, status_of
-from tests.sim.scenarios.watchdog_steps import made
 from tests.sim.world import SimWorld
 
 

@@ -8,8 +8,8 @@ from hashelld.core.events import Terminate
 from hashelld.model.ids import NodeId
 from tests.sim.machines.disk import Trouble
 from tests.sim.options.trial import WATCHED, Trial, web
+from tests.sim.scenarios.fencing.watchdog_steps import made, resets
 from tests.sim.scenarios.steps import say
-from tests.sim.scenarios.watchdog_steps import made, resets
 
 
 pytestmark = pytest.mark.gate

@@ -12,7 +12,7 @@ from tests.sim.faults.settings import Faults
 from tests.sim.machines.network import BEATS, MESSAGES
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
-from tests.sim.scenarios.quorum_steps import electorate
+from tests.sim.scenarios.quorum.steps import electorate
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,

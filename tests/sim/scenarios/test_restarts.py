@@ -12,7 +12,7 @@ from hashelld.wire.client import ChangeQuorum, Cleanup
 from tests.searches import tiered
 from tests.sim.configuration import properties, wanted, with_attribute, with_target_role
 from tests.sim.modes import Mode
-from tests.sim.scenarios.quorum_steps import changes
+from tests.sim.scenarios.quorum.steps import changes
 from tests.sim.scenarios.steps import HEARTBEAT, finish, leave, other, pair, settled, shots, status_of
 from tests.sim.world import SimWorld
 

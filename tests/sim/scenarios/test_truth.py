@@ -13,7 +13,7 @@ from hashelld.wire.client import Cleanup
 from tests.build import configuration
 from tests.sim.checks.witness import Witness, runs_on, shown_on
 from tests.sim.configuration import primitive, properties, with_attribute, with_target_role
-from tests.sim.scenarios.role_steps import add_database, promote
+from tests.sim.scenarios.promotable.role_steps import add_database, promote
 from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, status_of, switch_off_all_but
 from tests.sim.world import SimWorld
 

@@ -11,7 +11,7 @@ from tests.sim.checks.convergence import converge
 from tests.sim.configuration import configuration, properties
 from tests.sim.machines.agents import Process
 from tests.sim.modes import Mode
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import START_MS, other, say, shots, status_of
 from tests.sim.snapshots import built_once
 from tests.sim.timers.steps import settings_of, timers_of

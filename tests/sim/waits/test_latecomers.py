@@ -11,8 +11,8 @@ from tests.sim.features.tickets.steps import owner
 from tests.sim.machines.disk import Trouble
 from tests.sim.machines.network import MESSAGES
 from tests.sim.plans.steps import put, rest
+from tests.sim.scenarios.fencing.watchdog_steps import made
 from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, shots
-from tests.sim.scenarios.watchdog_steps import made
 from tests.sim.waits.steps import await_notice, notices, restart_with_other_timings
 from tests.sim.world import SimWorld
 

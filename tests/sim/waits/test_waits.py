@@ -23,9 +23,9 @@ from tests.sim.machines.network import MESSAGES
 from tests.sim.machines.work import Effort, Work
 from tests.sim.modes import Mode
 from tests.sim.plans.steps import put
+from tests.sim.plans.unplannable import ENDLESS, Troubled
 from tests.sim.readiness.clusters import session_on
 from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, shots, status_of
-from tests.sim.unplannable import ENDLESS, Troubled
 from tests.sim.waits.steps import await_notice, notices, restart_with_other_timings
 from tests.sim.world import SimWorld
 

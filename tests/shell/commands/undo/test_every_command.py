@@ -60,7 +60,7 @@ NOT_RUN: Final = {
     "web": "it starts a server; what its users do is in test_undo.py",
     "configure edit": "it needs a terminal, and commits as configure filter does",
     "configure resume": "it only changes the draft",
-    "resource release": "it needs a lost primary, and no hold comes back: tests/sim/scenarios/test_holds.py",
+    "resource release": "it needs a lost primary, and no hold comes back: tests/sim/scenarios/promotable/test_holds.py",
     "resource rebuild": "it needs machines",
     "cluster backup": "it only writes a file",
     **dict.fromkeys(_of("cluster", "replace reconfigure sbd crash-test"), "it needs machines"),

@@ -21,7 +21,7 @@ from tests.shell.commands.undo.site import Site, User
 from tests.shell.conftest import Run
 from tests.shell.memory import Shell
 from tests.sim.configuration import mark
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on, say
 from tests.sim.snapshots import built_once
 
 

@@ -26,7 +26,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from tests.sim.checks.witness import SimClient
-from tests.sim.scenarios.role_steps import add_database, promote
+from tests.sim.scenarios.promotable.role_steps import add_database, promote
 from tests.sim.scenarios.steps import settled, shown_by, status_of, switch_off_all_but
 from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld

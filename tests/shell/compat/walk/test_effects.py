@@ -13,7 +13,7 @@ from hashell.run import run_line
 from hashell.session.session import Session
 from tests.shell.compat.walk.scene import HERE, Scene
 from tests.sim.checks.witness import SimClient
-from tests.sim.scenarios.role_steps import promoted_on
+from tests.sim.scenarios.promotable.role_steps import promoted_on
 from tests.sim.scenarios.steps import shown_by, starts, status_of
 
 

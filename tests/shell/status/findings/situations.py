@@ -18,9 +18,9 @@ from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.machines.agents import Running
 from tests.sim.modes import Mode
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.plans.unplannable import RAISES, Troubled
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import leave, other, settled, status_of
-from tests.sim.unplannable import RAISES, Troubled
 from tests.sim.world import SimWorld
 
 

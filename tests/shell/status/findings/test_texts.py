@@ -23,7 +23,7 @@ from hashelld.model.ids import ResourceId
 from tests.shell.memory import WEB, Shell
 from tests.shell.status.findings import situations
 from tests.shell.status.findings.situations import Scene
-from tests.sim.scenarios.role_steps import add_database, promote, say
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, say
 
 
 def screen(scene: Scene, line: str = "status") -> str:

@@ -7,8 +7,8 @@ import pytest
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from tests.shell.status.findings.situations import Scene
+from tests.sim.scenarios.fencing.watchdog_steps import made
 from tests.sim.scenarios.steps import confirm_off, resource_of
-from tests.sim.scenarios.watchdog_steps import made
 
 
 WHY = "may keep its resources running when it is cut off"

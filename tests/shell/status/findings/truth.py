@@ -6,7 +6,7 @@ from hashelld.cib.resources import is_promotable, stopped_by
 from tests.shell.status.findings.situations import Scene
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import wanted
-from tests.sim.scenarios.role_steps import promoted_on
+from tests.sim.scenarios.promotable.role_steps import promoted_on
 
 
 def is_really_broken(scene: Scene) -> bool:

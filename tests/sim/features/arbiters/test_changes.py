@@ -30,8 +30,8 @@ from tests.sim.machines.clients import Commission
 from tests.sim.machines.qdisk import Path
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
-from tests.sim.scenarios.qdisk_steps import acknowledged, elected
-from tests.sim.scenarios.quorum_steps import power_off, power_on, refusal_text
+from tests.sim.scenarios.quorum.qdisk_steps import acknowledged, elected
+from tests.sim.scenarios.quorum.steps import power_off, power_on, refusal_text
 from tests.sim.scenarios.steps import commit_many, finish, ids_of, leave, shots, stand_alone, status_of
 
 

@@ -17,8 +17,8 @@ from tests.sim.features.arbiters.play import PLAY
 from tests.sim.features.arbiters.steps import ANSWER_MS, Kind, asked, done, having, member, prepare, restart, running
 from tests.sim.features.arbiters.world import ChangingWorld
 from tests.sim.machines.qdisk import Path
-from tests.sim.scenarios.qdisk_steps import acknowledged
-from tests.sim.scenarios.quorum_steps import power_off, power_on
+from tests.sim.scenarios.quorum.qdisk_steps import acknowledged
+from tests.sim.scenarios.quorum.steps import power_off, power_on
 from tests.sim.scenarios.steps import finish, mark_commit
 
 

@@ -35,8 +35,8 @@ from tests.sim.features.tickets.steps import (
 )
 from tests.sim.features.tickets.watch import TicketWatch
 from tests.sim.modes import Mode
-from tests.sim.scenarios.quorum_steps import power_off
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on
+from tests.sim.scenarios.quorum.steps import power_off
 from tests.sim.scenarios.steps import leave, other, shots, starts, switch_off_all_but
 from tests.sim.world import SimWorld
 

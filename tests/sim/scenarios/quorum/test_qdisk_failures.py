@@ -5,8 +5,16 @@ from __future__ import annotations
 import pytest
 
 from tests.sim.machines.qdisk import Path
-from tests.sim.scenarios.qdisk_steps import LAPSE_MS, LATER_MS, acknowledged, disk_of, elected, notices, with_disk
-from tests.sim.scenarios.quorum_steps import power_off, power_on
+from tests.sim.scenarios.quorum.qdisk_steps import (
+    LAPSE_MS,
+    LATER_MS,
+    acknowledged,
+    disk_of,
+    elected,
+    notices,
+    with_disk,
+)
+from tests.sim.scenarios.quorum.steps import power_off, power_on
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,

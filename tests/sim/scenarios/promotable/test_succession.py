@@ -9,8 +9,8 @@ from hashell.views.as_json import to_json
 from hashelld.agents.shims.paf import LAGGING, WITHHELD
 from hashelld.wire.client import AgentTold
 from tests.sim.options.trial import outcomes
-from tests.sim.scenarios.hold_steps import MONITORS, Database
-from tests.sim.scenarios.role_steps import say
+from tests.sim.scenarios.promotable.hold_steps import MONITORS, Database
+from tests.sim.scenarios.promotable.role_steps import say
 
 
 pytestmark = pytest.mark.gate

@@ -11,7 +11,7 @@ from hashelld.wire.client import Answer, ChangeQuorum, Committed
 from hashelld.wire.log import Electorate
 from tests.sim.machines.network import MESSAGES
 from tests.sim.modes import Mode, founding
-from tests.sim.scenarios.quorum_steps import (
+from tests.sim.scenarios.quorum.steps import (
     changes,
     electorate,
     history,

@@ -9,7 +9,7 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Done, ForceStart, Refused
 from tests.searches import tiered
 from tests.sim.modes import Mode
-from tests.sim.scenarios.quorum_steps import electorate, history, power_off, power_on, refusal_text, shrinks_to, voters
+from tests.sim.scenarios.quorum.steps import electorate, history, power_off, power_on, refusal_text, shrinks_to, voters
 from tests.sim.scenarios.steps import (
     commit_many,
     confirmations,

@@ -9,8 +9,8 @@ from hashelld.wire.log import DISK
 from tests.searches import tiered
 from tests.sim.machines.qdisk import INTERVAL_MS, UUID, Path
 from tests.sim.modes import WINDOW_MS, Mode
-from tests.sim.scenarios.qdisk_steps import LATER_MS, acknowledged, disk_of, elected, with_disk
-from tests.sim.scenarios.quorum_steps import power_off, power_on, shrinks_to
+from tests.sim.scenarios.quorum.qdisk_steps import LATER_MS, acknowledged, disk_of, elected, with_disk
+from tests.sim.scenarios.quorum.steps import power_off, power_on, shrinks_to
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,

@@ -13,8 +13,8 @@ from hashelld.core.fencing.requests import VERIFY_TIMEOUT_MS
 from hashelld.model.ids import NodeId
 from tests.shell.status.findings.situations import Scene
 from tests.sim.options.trial import WATCHDOG, Trial, web
+from tests.sim.scenarios.fencing.watchdog_steps import ENDED_MS, resets
 from tests.sim.scenarios.steps import confirmations, status_of
-from tests.sim.scenarios.watchdog_steps import ENDED_MS, resets
 
 
 pytestmark = pytest.mark.gate

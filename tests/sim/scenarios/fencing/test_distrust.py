@@ -10,7 +10,8 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import WATCHDOG, Trial, web
-from tests.sim.scenarios.quorum_steps import power_off, power_on
+from tests.sim.scenarios.fencing.watchdog_steps import ENDED_MS
+from tests.sim.scenarios.quorum.steps import power_off, power_on
 from tests.sim.scenarios.steps import (
     confirm_off,
     confirmations,
@@ -22,7 +23,6 @@ from tests.sim.scenarios.steps import (
     stand_alone,
     status_of,
 )
-from tests.sim.scenarios.watchdog_steps import ENDED_MS
 from tests.sim.world import SimWorld
 
 

@@ -8,7 +8,7 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, Done
 from hashelld.wire.log import Electorate
 from tests.sim.modes import Mode, founding
-from tests.sim.scenarios.quorum_steps import changes, electorate, history, power_off, refusal_text
+from tests.sim.scenarios.quorum.steps import changes, electorate, history, power_off, refusal_text
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,

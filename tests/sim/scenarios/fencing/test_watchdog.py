@@ -9,8 +9,8 @@ from hashelld.model.ids import Millis
 from hashelld.wire.client import AgentAsk, FenceNode
 from tests.searches import tiered
 from tests.sim.configuration import primitive, properties, watched
+from tests.sim.scenarios.fencing.watchdog_steps import ENDED_MS, LIMIT_MS, WATCHDOG, home, made, resets
 from tests.sim.scenarios.steps import confirmations, finish, other, shots, starts, status_of
-from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, WATCHDOG, home, made, resets
 from tests.sim.world import SimWorld
 
 

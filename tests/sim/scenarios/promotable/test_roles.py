@@ -12,7 +12,7 @@ from tests.sim.checks.convergence import calm, tidy_up
 from tests.sim.faults.nemesis import Nemesis
 from tests.sim.machines.agents import Running
 from tests.sim.runs import configure, make_world
-from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
+from tests.sim.scenarios.promotable.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import leave, other, pair, settled, shown_by, status_of
 from tests.sim.world import TURN_MS, SimWorld
 

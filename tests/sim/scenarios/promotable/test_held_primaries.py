@@ -10,8 +10,8 @@ from hashell.run import run_line
 from hashell.views.incident_text import lasted, told
 from hashelld.model.incident import DOUBLE, Incident
 from tests.sim.machines.agents import Running
-from tests.sim.scenarios.hold_steps import MONITORS, Database, after_failover
-from tests.sim.scenarios.role_steps import say
+from tests.sim.scenarios.promotable.hold_steps import MONITORS, Database, after_failover
+from tests.sim.scenarios.promotable.role_steps import say
 from tests.sim.scenarios.steps import shown_by, status_of
 
 

@@ -9,7 +9,7 @@ from hashelld.wire.client import ChangeQuorum, Committed, Done
 from tests.searches import tiered
 from tests.sim.configuration import mark
 from tests.sim.machines.clients import Commission
-from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on
+from tests.sim.scenarios.quorum.steps import electorate, power_off, power_on
 from tests.sim.scenarios.steps import finish, ids_of, other, pair, settled, stand_alone
 from tests.sim.world import SimWorld
 

@@ -9,7 +9,7 @@ import pytest
 
 from tests.searches import tiered
 from tests.sim.modes import WINDOW_MS, Mode
-from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on, shrinks_to, voters
+from tests.sim.scenarios.quorum.steps import electorate, power_off, power_on, shrinks_to, voters
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -27,7 +27,7 @@ from tests.sim.world import SimWorld
 
 pytestmark = pytest.mark.gate
 
-MATRIX = Path(__file__).parents[2] / "cases" / "arbitration" / "matrix.tsv"
+MATRIX = Path(__file__).parents[3] / "cases" / "arbitration" / "matrix.tsv"
 SCHEMES = {"majority": Mode.WAIT_FOR_ALL, "auto_tie_breaker lowest": Mode.TIE_BREAKER}
 """wait_for_all does not affect which side goes on after a partition; a plain pair would be `two_node`."""
 

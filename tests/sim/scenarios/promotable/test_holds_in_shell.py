@@ -13,7 +13,7 @@ from hashell.run import run_line
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
-from tests.sim.scenarios.hold_steps import MONITORS, Database, after_failover
+from tests.sim.scenarios.promotable.hold_steps import MONITORS, Database, after_failover
 from tests.sim.scenarios.steps import leave
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.outcomes import Readiness, StatusReport
-from tests.sim.scenarios.hold_steps import MONITORS, Database, with_hung_instance
+from tests.sim.scenarios.promotable.hold_steps import MONITORS, Database, with_hung_instance
 
 
 pytestmark = pytest.mark.gate

@@ -15,7 +15,7 @@ from hashelld.model.ids import NodeId
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import Trial
-from tests.sim.scenarios.role_steps import say
+from tests.sim.scenarios.promotable.role_steps import say
 from tests.sim.scenarios.steps import shown_by
 
 

@@ -9,7 +9,7 @@ from hashelld.wire.client import FenceNode, Refused
 from tests.searches import tiered
 from tests.sim.configuration import with_attribute
 from tests.sim.modes import WINDOW_MS, Mode
-from tests.sim.scenarios.quorum_steps import power_off, power_on
+from tests.sim.scenarios.quorum.steps import power_off, power_on
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,

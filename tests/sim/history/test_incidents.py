@@ -27,8 +27,8 @@ from tests.shell.status.findings.situations import seems_to_run_after_failed_sto
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
+from tests.sim.scenarios.promotable.role_steps import add_database, promote
 from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
-from tests.sim.scenarios.role_steps import add_database, promote
 from tests.sim.scenarios.steps import finish, leave, other, pair, settled, status_of
 
 

@@ -12,7 +12,7 @@ from hashelld.core.events import Terminate
 from tests.searches import tiered
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import DATABASE, Trial, outcomes
-from tests.sim.scenarios.hold_steps import MONITORS, Database, after_failover
+from tests.sim.scenarios.promotable.hold_steps import MONITORS, Database, after_failover
 from tests.sim.scenarios.steps import leave, shown_by
 
 

@@ -9,7 +9,7 @@ from hashelld.core.events import Terminate
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Primitive
 from tests.sim.configuration import MARK_AGENT, properties
-from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import finish, leave, settled, shots, starts, switch_off_all_but
 from tests.sim.world import SimWorld
 

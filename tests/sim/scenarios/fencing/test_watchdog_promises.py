@@ -14,6 +14,7 @@ from hashelld.wire.work import CONFIRMATION, FENCING_FAILED, NO_PROMISE, Notice
 from tests.build import configuration
 from tests.sim.configuration import properties, watched, with_attribute
 from tests.sim.machines.network import MESSAGES
+from tests.sim.scenarios.fencing.watchdog_steps import ENDED_MS, LIMIT_MS, home, made, resets
 from tests.sim.scenarios.steps import (
     commit_many,
     confirm_off,
@@ -27,7 +28,6 @@ from tests.sim.scenarios.steps import (
     starts,
     status_of,
 )
-from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, home, made, resets
 from tests.sim.world import SimWorld
 
 

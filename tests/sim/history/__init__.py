@@ -1,0 +1,1 @@
+"""What a cluster tells afterwards: events, incidents and outages."""

@@ -1,0 +1,1 @@
+"""Fencing by devices, by fabric and by watchdog."""

@@ -1,0 +1,1 @@
+"""Promotable clones: roles, succession, and the holds of lost primaries."""

@@ -1,0 +1,1 @@
+"""Which nodes go on: modes of quorum, arbiters, votes and members."""
