@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from tests.databases.postgresql import PROGRAMS
+from tests.databases.postgresql.postgresql import PROGRAMS
 
 
 class Server(msgspec.Struct, frozen=True):

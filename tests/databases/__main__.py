@@ -29,11 +29,11 @@ from hashelld.config.timers import OFFERED_TIMERS
 from tests.databases.accidents import events
 from tests.databases.database import Database
 from tests.databases.day import Day, Result, morning
-from tests.databases.galera import Galera
-from tests.databases.patroni import UnderPatroni
-from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.galera.galera import Galera
+from tests.databases.postgresql.patroni import UnderPatroni
+from tests.databases.postgresql.postgresql import Paf, Pgsql
 from tests.databases.random_run import RandomRun
-from tests.databases.redis import Redis
+from tests.databases.redis.redis import Redis
 from tests.databases.report import DayReport, table
 from tests.databases.steps import STEPS, pauses, steps_of
 from tests.labs.loopback import ROOT, environment

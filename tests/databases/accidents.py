@@ -14,7 +14,7 @@ from random import Random
 import msgspec
 
 from tests.databases.day import Day
-from tests.databases.galera import Galera
+from tests.databases.galera.galera import Galera
 from tests.labs.hosts.netns import ip_lines
 
 

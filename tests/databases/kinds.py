@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.databases.galera import Galera
-from tests.databases.postgresql import Paf, Pgsql
-from tests.databases.redis import Redis
+from tests.databases.galera.galera import Galera
+from tests.databases.postgresql.postgresql import Paf, Pgsql
+from tests.databases.redis.redis import Redis
 
 
 KINDS = [

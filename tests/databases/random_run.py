@@ -20,7 +20,7 @@ from collections.abc import Callable
 from tests.databases.accidents import Accident, Damage, Event
 from tests.databases.day import Day, Result
 from tests.databases.judge import Broken, Write, check_rows, is_whole, longest_wait
-from tests.databases.redis import Redis
+from tests.databases.redis.redis import Redis
 from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 

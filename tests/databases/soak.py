@@ -25,7 +25,7 @@ from tests.databases.accidents import Accident, Damage, Event
 from tests.databases.database import CLONE
 from tests.databases.day import Day, morning
 from tests.databases.judge import Broken, check_rows, longest_wait
-from tests.databases.postgresql import Paf
+from tests.databases.postgresql.postgresql import Paf
 from tests.databases.random_run import RandomRun
 from tests.databases.site import GROUP, SERVER, Site
 from tests.labs.hosts.pair import Pair

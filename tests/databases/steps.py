@@ -12,8 +12,8 @@ from hashell.cluster.ssh.at_once import on_each
 from tests.databases.database import CLONE, RESOURCE, Database
 from tests.databases.day import Day
 from tests.databases.judge import Broken
-from tests.databases.patroni import UnderPatroni
-from tests.databases.postgresql import Paf
+from tests.databases.postgresql.patroni import UnderPatroni
+from tests.databases.postgresql.postgresql import Paf
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.processes import send_signal

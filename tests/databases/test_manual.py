@@ -8,11 +8,11 @@ import pytest
 
 from tests.databases.database import Database
 from tests.databases.day import morning
-from tests.databases.galera import Galera
+from tests.databases.galera.galera import Galera
 from tests.databases.kinds import KINDS
 from tests.databases.manual import PASSWORD, type_in
-from tests.databases.postgresql import PSQL, Paf, Pgsql
-from tests.databases.redis import Redis
+from tests.databases.postgresql.postgresql import PSQL, Paf, Pgsql
+from tests.databases.redis.redis import Redis
 from tests.labs.hosts.fenced import THREE
 from tests.labs.stacks.servers import HashelldLab
 

@@ -7,9 +7,9 @@ from random import Random
 import pytest
 
 from tests.databases.day import Result
-from tests.databases.patroni import UnderPatroni
-from tests.databases.postgresql import Paf
-from tests.databases.redis import Redis
+from tests.databases.postgresql.patroni import UnderPatroni
+from tests.databases.postgresql.postgresql import Paf
+from tests.databases.redis.redis import Redis
 from tests.databases.report import DayReport, table
 from tests.databases.steps import PERIOD_S, pauses, steps_of
 

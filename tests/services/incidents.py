@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from tests.databases.postgresql import VERSION
+from tests.databases.postgresql.postgresql import VERSION
 from tests.labs.hosts.netns import FLOATING, NET
 
 

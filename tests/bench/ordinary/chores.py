@@ -11,7 +11,7 @@ from tests.bench.ordinary.links import private_port
 from tests.bench.ordinary.service import DATA
 from tests.bench.sick.outside import note
 from tests.bench.sick.steps import Scene, await_idle, on_all, on_other, on_sick
-from tests.databases.postgresql import PROGRAMS
+from tests.databases.postgresql.postgresql import PROGRAMS
 from tests.labs.hosts.netns import GATEWAY, command
 from tests.labs.waiting import let_pass
 

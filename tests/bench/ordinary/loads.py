@@ -15,7 +15,7 @@ from tests.bench.ordinary.shares import slow_disks, small_memory, small_processo
 from tests.bench.sick.outside import note
 from tests.bench.sick.services import DISK, NGINX, REDIS
 from tests.bench.sick.steps import Scene
-from tests.databases.postgresql import PROGRAMS
+from tests.databases.postgresql.postgresql import PROGRAMS
 from tests.labs.hosts.faulty import slow_down
 from tests.labs.hosts.frameswitch import in_network
 from tests.labs.hosts.netns import FLOATING, GATEWAY, command

@@ -11,7 +11,7 @@ from tests.bench.ordinary.results import Copy
 from tests.bench.pairs import IPADDR2
 from tests.bench.sick.outside import note
 from tests.bench.sick.services import DEFAULTS, DISK, NGINX, NGINX_CONFIG, POSTGRESQL, REDIS
-from tests.databases.postgresql import PROGRAMS
+from tests.databases.postgresql.postgresql import PROGRAMS
 from tests.e2e.background import Background
 from tests.labs.hosts.netns import FLOATING, NET
 from tests.labs.stacks.servers import Lab

@@ -30,7 +30,7 @@ from tests.bench.sick.services import (
 )
 from tests.bench.sick.steps import Step, configure, kill_server, on_all, on_other, on_second, on_sick
 from tests.bench.sick.toy import TOY, TOY_CLONE, misbehave
-from tests.databases.postgresql import CONFIG, DATA
+from tests.databases.postgresql.postgresql import CONFIG, DATA
 from tests.labs.hosts.netns import FLOATING
 from tests.stacks.sbd import lab as sbd
 

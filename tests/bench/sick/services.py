@@ -10,7 +10,7 @@ from collections.abc import Callable
 import msgspec
 
 from hashell.cluster.recipes.defaults import META
-from tests.databases.postgresql import CONFIG, DATA, PROGRAMS, VERSION, Paf
+from tests.databases.postgresql.postgresql import CONFIG, DATA, PROGRAMS, VERSION, Paf
 from tests.labs.hosts.netns import FLOATING, NET
 from tests.labs.loopback import ROOT
 

@@ -41,7 +41,7 @@ WALKED = (*OF_NODES, *OF_VOTES, *OF_THE_MOVE)
 NOT_WALKED = {
     "cluster join": "It runs scripts only on its own machine.",
     "cluster token": "It runs scripts only on its own machine.",
-    "resource rebuild": "It needs PostgreSQL: see tests/databases/test_rebuild.py.",
+    "resource rebuild": "It needs PostgreSQL: see tests/databases/postgresql/test_rebuild.py.",
     "stonith test": "It only calls what `cluster health --fencing` calls.",
     "node delete": "It only calls `cluster remove`.",
 }

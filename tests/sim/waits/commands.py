@@ -133,7 +133,7 @@ COMMANDS = (
     Command("cluster quorum set arbiter", lab=SERVERS, procedure="arbiter", refuses=_RESTARTS),
     Command("cluster sbd setup", lab=SERVERS, procedure="sbd", refuses=_RESTARTS),
     Command("cluster import pacemaker; cluster export pacemaker", lab=_PACEMAKER, refuses=_RESTARTS),
-    Command("resource rebuild", lab="tests/databases/test_rebuild.py"),
+    Command("resource rebuild", lab="tests/databases/postgresql/test_rebuild.py"),
 )
 
 

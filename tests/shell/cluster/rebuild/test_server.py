@@ -16,7 +16,7 @@ from hashell.cluster.rebuild.server import Server, layout_of, replication_of
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import Refused
 from hashelld.model.agents.databases import PAF
-from tests.databases.postgresql import PROGRAMS
+from tests.databases.postgresql.postgresql import PROGRAMS
 from tests.labs.waiting import wait_until
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
-from tests.databases.postgresql import Pgsql
+from tests.databases.postgresql.postgresql import Pgsql
 from tests.labs.hosts.fenced import THREE
 from tests.labs.stacks.servers import HashelldLab
 

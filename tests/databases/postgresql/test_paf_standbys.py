@@ -9,7 +9,7 @@ import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
-from tests.databases.postgresql import PROGRAMS, PSQL, Paf
+from tests.databases.postgresql.postgresql import PROGRAMS, PSQL, Paf
 from tests.databases.steps import power_cut, standby
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.servers import HashelldLab

@@ -8,7 +8,7 @@ import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import LIMIT_S, Day, morning
-from tests.databases.postgresql import CONFIG, DATA, PROGRAMS, PSQL, Paf, Pgsql, PostgreSQL
+from tests.databases.postgresql.postgresql import CONFIG, DATA, PROGRAMS, PSQL, Paf, Pgsql, PostgreSQL
 from tests.labs.hosts.fenced import THREE
 from tests.labs.hosts.server import UNITS
 from tests.labs.stacks.servers import HashelldLab

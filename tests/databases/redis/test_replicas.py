@@ -10,7 +10,7 @@ import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
-from tests.databases.redis import CLIENT, Redis
+from tests.databases.redis.redis import CLIENT, Redis
 from tests.labs.stacks.processes import send_signal
 from tests.labs.stacks.servers import HashelldLab
 

@@ -6,7 +6,7 @@ import json
 import re
 
 from tests.databases.manual import commands_under
-from tests.databases.postgresql import DATA, PROGRAMS, TABLE, Paf, PostgreSQL
+from tests.databases.postgresql.postgresql import DATA, PROGRAMS, TABLE, Paf, PostgreSQL
 from tests.labs.hosts.netns import NET, Host
 from tests.labs.stacks.patroni import CONFIG, Patroni
 from tests.labs.stacks.stack import Stack

@@ -8,7 +8,7 @@ import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
-from tests.databases.postgresql import Paf
+from tests.databases.postgresql.postgresql import Paf
 from tests.databases.steps import power_cut
 from tests.labs.stacks.servers import HashelldLab
 

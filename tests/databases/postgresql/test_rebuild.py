@@ -10,7 +10,7 @@ import pytest
 from tests.databases.controls import hashell
 from tests.databases.database import CLONE
 from tests.databases.day import Day, morning
-from tests.databases.postgresql import CONFIG, DATA, PROGRAMS, PSQL, Paf
+from tests.databases.postgresql.postgresql import CONFIG, DATA, PROGRAMS, PSQL, Paf
 from tests.databases.steps import STEPS
 from tests.labs.loopback import Ran
 from tests.labs.stacks.servers import HashelldLab

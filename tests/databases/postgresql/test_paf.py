@@ -10,7 +10,7 @@ import pytest
 from tests.databases.database import RESOURCE
 from tests.databases.day import morning
 from tests.databases.judge import Broken
-from tests.databases.postgresql import PSQL, Paf
+from tests.databases.postgresql.postgresql import PSQL, Paf
 from tests.databases.steps import STEPS
 from tests.labs.stacks.processes import send_signal
 from tests.labs.stacks.servers import HashelldLab

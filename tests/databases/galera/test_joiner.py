@@ -8,7 +8,7 @@ import pytest
 
 from tests.databases.accidents import broken_replication, killed_server
 from tests.databases.day import morning
-from tests.databases.galera import Galera
+from tests.databases.galera.galera import Galera
 from tests.labs.stacks.servers import HashelldLab
 
 

@@ -1,0 +1,1 @@
+"""PostgreSQL under PAF, pgsql and Patroni."""
