@@ -1,1 +1,1 @@
-"""A serving Heartbeat or keepalived, the real one under systemd, moves to hashelld by one command of a sudo user."""
+"""Heartbeat and keepalived move to hashelld: from their files, or while the real ones serve."""

@@ -1,0 +1,1 @@
+"""Fencing with real baseboard controllers and switch ports."""
