@@ -1,8 +1,9 @@
-"""The structure of the source: a closed top level, and no large files."""
+"""The structure of the source: a closed top level, and no large files or folders."""
 
 from __future__ import annotations
 
 import subprocess
+from collections import Counter
 
 import pytest
 
@@ -13,6 +14,7 @@ pytestmark = pytest.mark.gate
 
 FOLDERS_OF_THE_SHELL_MAX = 20
 LINES_IN_A_FILE_MAX = 600
+MODULES_IN_A_FOLDER_MAX = 30
 TOP_LEVEL = {
     *("pyproject.toml", "README.md", "CHANGELOG.md", "LICENSE", ".gitignore", ".ci"),
     *("hashell", "hashelld", "completions", "man", "tests"),
@@ -32,6 +34,17 @@ def test_files_are_short():
         if (count := module.text.count("\n")) > LINES_IN_A_FILE_MAX
     ]
     assert not long, "\n".join(long)
+
+
+def test_folders_are_small():
+    """`__init__.py` counts, and subfolders do not."""
+    counts = Counter(module.path.parent for module in modules(*OURS, "tests"))
+    crowded = [
+        f"{folder.relative_to(ROOT)} has {count} modules, more than {MODULES_IN_A_FOLDER_MAX}; group them by subject"
+        for folder, count in counts.items()
+        if count > MODULES_IN_A_FOLDER_MAX
+    ]
+    assert not crowded, "\n".join(crowded)
 
 
 @pytest.mark.needs("git")
