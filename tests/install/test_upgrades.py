@@ -63,7 +63,7 @@ def sh(host: Host, text: str) -> str:
 def test_a_serving_pair_goes_from_the_last_release_on_debian_12_to_debian_13(
     memory: Path, server12: Debian, tmp_path: Path
 ) -> None:
-    rolling, _, leave, come_back = blocks_of((ROOT / "man/hashell-upgrading.7.md").read_text(encoding="utf-8"))
+    rolling, _, leave, come_back, _ = blocks_of((ROOT / "man/hashell-upgrading.7.md").read_text(encoding="utf-8"))
     subprocess.run(["sh", "-ec", BUILD_RELEASED, ROOT, sys.executable], cwd=tmp_path, check=True)
     system = server12.copy(memory / "released")
     system.give(next(tmp_path.glob("dist/*.deb")), "/root/released.deb")
