@@ -89,16 +89,15 @@ def test_the_usual_way_leads_and_the_others_name_it(job):
 @pytest.mark.parametrize(
     ("line", "level", "path"),
     [
-        ("de", "", "demo"),
+        ("dem", "", "demo"),
         ("desc web", "", "describe"),
         ("describe web", "node", "describe"),
         ("describe service", "script", "script show"),
         ("de service", "script", "script show"),
-        ("u", "", "up"),
         ("und", "configure", "configure undo"),
     ],
 )
-def test_newer_commands_take_no_name_from_older_ones(line, level, path):
+def test_a_short_name_means_the_command_of_its_own_level_first(line, level, path):
     assert call_at(line, level, None).command.path == path
 
 
