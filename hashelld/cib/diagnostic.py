@@ -97,6 +97,8 @@ def resembling(word: str, candidates: Iterable[str]) -> list[str]:
 
 def _slips(word: str, meant: str) -> int:
     """How many letters are wrong, missing or too many. Two that have changed places count as one."""
+    if len(word) == len(meant) and sum(typed != right for typed, right in zip(word, meant, strict=True)) == 1:
+        return 1  # To difflib, `oof` has a letter too many and lacks one of `off`.
     count = _changed_letters(word, meant)
     if count != 2:
         return count

@@ -24,6 +24,11 @@ def test_only_a_slip_corrects_a_command(word, meant):
     assert nearest(word, ["stop", "undo", "node", "rm", "remove", "uninstall", "install"]) == meant
 
 
+@pytest.mark.parametrize(("word", "meant"), [("oof", "off"), ("aad", "add"), ("diif", "diff"), ("trre", "tree")])
+def test_doubling_the_wrong_letter_is_one_slip(word, meant):
+    assert nearest(word, ["on", "off", "add", "diff", "tree"]) == [meant]
+
+
 def test_a_hint_prefers_a_slip_but_also_names_a_word_that_only_resembles():
     assert suggest("bd", ["drbd", "db"]) == "did you mean 'db'?"
     assert suggest("netmask", ["ip", "cidr_netmask"]) == "did you mean 'cidr_netmask'?"
