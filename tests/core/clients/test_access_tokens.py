@@ -210,7 +210,7 @@ def test_tokens_are_stored_by_value() -> None:
 
 
 def test_the_node_itself_answers_also_without_a_quorum() -> None:
-    """An older daemon elsewhere could not read these requests, and people sign in to see what is wrong."""
+    """People sign in to see what is wrong."""
     founding = Electorate(votes={N1: 1, NodeId("n2"): 1, NodeId("n3"): 1})
     settings = Settings(node=N1, cluster_name="c", file_digest="f", founding=founding)
     node = Node(0, settings, Stored(incarnation=Incarnation(1, "x")), lambda low, _: low)

@@ -45,7 +45,7 @@ def test_the_next_report_replaces_the_answers_and_tells_only_of_the_resources_th
 
 
 def test_in_a_whole_status_only_new_runs_are_fresh() -> None:
-    """An older daemon reports its whole status, and a reload has changed the digest of the start."""
+    """A node reports its whole status, and a reload has changed the digest of the start."""
     held = HeldStatus(NodeStatus(node=N1, serial=3, operations=(STARTED, MONITORED)))
     status = NodeStatus(node=N1, serial=5, operations=(replace(STARTED, digest="new"), MONITORED, STOPPED))
     assert held.take(status).fresh == (STOPPED,)

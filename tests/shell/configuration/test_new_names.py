@@ -59,7 +59,7 @@ def counts(cib: Cib, name: str) -> str | None:
 
 
 def for_every_release(shell: Shell, old: str) -> str | None:
-    """The value in a cluster, whose older daemons know only the text, and let the old name win."""
+    """The value in a cluster, which has to follow from the text of the configuration alone."""
     assert stored(shell) == configuration(shell.run("configure show").text)
     return counts(stored(shell), old)
 
