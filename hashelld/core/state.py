@@ -280,6 +280,11 @@ class NodeState:
         """This node and the connected peers whose stores have lost nothing: only their copies of entries count."""
         return frozenset({self.node, *(peer for peer in self.membership.heard if not self.is_forgetful(peer))})
 
+    @property
+    def compatible(self) -> frozenset[NodeId]:
+        """This node and the connected peers whose daemons are not too old to work with it."""
+        return frozenset({self.node, *(peer for peer in self.membership.heard if not self.needs_upgrade(peer))})
+
     def is_forgetful(self, peer: NodeId) -> bool:
         """Has the peer lost stored data: is its store empty, set aside, or older than remembered?
 

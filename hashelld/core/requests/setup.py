@@ -39,7 +39,7 @@ def setup_of(machines: Machines) -> Setup:
     return Setup(
         electorate=state.electorate,
         timers=timers,
-        is_arbiter_heard=(has_disk and is_disk_answering(machines)) or arbiter in {state.node, *state.membership.heard},
+        is_arbiter_heard=(has_disk and is_disk_answering(machines)) or arbiter in state.compatible,
         links=state.membership.links,
         pings={} if settings.ping is None else settings.ping.targets,
         pings_required=0 if settings.ping is None else settings.ping.require,

@@ -219,11 +219,11 @@ def drops_of(machines: Machines) -> tuple[Dropped, ...]:
 
 def _verdict(machines: Machines) -> Verdict:
     """What the connected nodes may do together, as far as this node knows."""
-    state, membership = machines.state, machines.state.membership
+    state = machines.state
     tail = state.log.tail
     previous = tail.previous_electorate if tail is not None and not state.log.is_settled else None
     is_waiting = machines.role.heard is None and not machines.election.seen_all
-    present = frozenset({state.node, *membership.heard, *_disk_here(machines)})
+    present = state.compatible | _disk_here(machines)
     if machines.role.heard is None:
         present -= without_vote(state)
     return judge(state.electorate, present, previous=previous, unseen=state.unseen if is_waiting else NOBODY)

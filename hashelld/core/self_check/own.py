@@ -155,7 +155,7 @@ class OwnCheck:
         return SelfCheck(
             lacks=self._lacks,
             unlisted=self._unlisted,
-            is_arbiter_heard=has_disk or arbiter == state.node or arbiter in state.membership.heard,
+            is_arbiter_heard=has_disk or arbiter in state.compatible,
             sbd_disks=self._found.disks,
             silent=tuple(link.silent for link in state.membership.links),
             narrow=tuple((link.address, peer) for link in state.membership.links for peer in link.narrow),

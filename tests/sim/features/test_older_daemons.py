@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.planning.readiness.voters import Voters
+from hashelld.model.ids import NodeId
 from hashelld.wire.client import StatusIs
 from hashelld.wire.features import OLDEST_VERSION
 from tests.sim.faults.guards import Guard, without
+from tests.sim.modes import Mode
 from tests.sim.plans.steps import put
 from tests.sim.scenarios.steps import finish, mark_commit, other, settled, shots, status_of, was_acknowledged
 from tests.sim.world import SimWorld
@@ -57,6 +60,21 @@ def test_it_takes_no_part_and_is_not_fenced_until_it_is_upgraded() -> None:
     finish(world)
     assert not notices_about(status_of(world, world.dc()), older)
     assert not shots(world, since_ms)
+
+
+def test_the_vote_of_an_older_arbiter_is_not_counted_on() -> None:
+    """Otherwise `cluster readiness` would promise a takeover, and `cluster stop` would let the quorum go."""
+    world = settled(3, mode=Mode.ARBITER)
+    assert world.arbiter is not None
+    for is_older, votes in ((True, 2), (False, 3)):
+        world.host(world.dc()).crash_daemon(1_500)  # A DC that has known the arbiter's store would take its vote away.
+        replace_daemon(world, world.arbiter, is_older=is_older)
+        for name in {*world.names} - {world.arbiter}:
+            status = status_of(world, name)
+            assert (status.quorum.has_quorum, status.quorum.votes, status.quorum.total) == (True, votes, 3)
+            assert status.setup is not None
+            assert status.setup.is_arbiter_heard is not is_older
+            assert Voters(status).goes_on_without({NodeId(name)}) is not is_older
 
 
 @pytest.mark.parametrize("guard", [None, Guard.OLDER_DAEMONS])
