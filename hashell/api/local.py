@@ -19,7 +19,7 @@ from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.views.as_json import to_json
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 
 
 class Local:

@@ -12,7 +12,7 @@ from hashell.language.lower import read_cib
 from hashell.planning.waiting.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
 from hashelld.wire.client import StatusIs
 

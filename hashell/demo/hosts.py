@@ -19,7 +19,7 @@ from hashell.cluster.procedures.processes import pid_of
 from hashell.cluster.rolling.hosts import COMMAND, Job, Silence
 from hashell.errors import Refused
 from hashell.files import Writing, read_bytes, write_file
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 
 
 PRETENDED: Final = "The demo only simulates the command, and a reboot only restarts a daemon."

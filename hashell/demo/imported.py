@@ -20,7 +20,7 @@ from hashell.files import Writing, write_file
 from hashell.language.lower import read_cib
 from hashell.migration.sources import Order, convert
 from hashell.migration.timers import timers_line
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
 from hashelld.model.addresses.floating import address_parameter

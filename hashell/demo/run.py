@@ -24,7 +24,7 @@ from hashell.demo.supervisor import Supervisor
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.interrupts import handled, keeping_exit_code
 from hashell.outcomes import Message, Outcome
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 
 
 STICKINESS: Final = 200

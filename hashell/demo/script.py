@@ -13,7 +13,7 @@ from hashell.demo.nodes import ADDRESS, NAMES, DemoCluster
 from hashell.demo.polling import Move, Poller
 from hashell.errors import TimedOut
 from hashell.status.overview import report
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.model.ids import NodeId
 
 

@@ -16,7 +16,7 @@ from hashelld.wire import client as wire
 
 if TYPE_CHECKING:
     from hashell.client.port import Client
-    from hashell.views.progress.progress import Progress
+    from hashell.views.progress import Progress
 
 
 LIMIT_S: Final = 10.0

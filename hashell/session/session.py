@@ -36,7 +36,7 @@ from hashelld.wire.client import view_of
 
 if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, Shadows
-    from hashell.views.progress.progress import Progress
+    from hashell.views.progress import Progress
     from hashelld.policy.plan import Planner
 
 
@@ -285,7 +285,7 @@ class Session:
         if self._progress is None and self._make_progress is not None:
             self._progress = self._make_progress()
         if self._progress is None:
-            from hashell.views.progress.progress import progress_here
+            from hashell.views.progress import progress_here
 
             self._progress = progress_here(
                 as_json=self.options.json, shows_waits=self.shows_waits, logs_steps=self.options.wait

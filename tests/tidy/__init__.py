@@ -59,7 +59,7 @@ In the shell:
 - Print text, or let an outcome leave: `hashell/views/redaction/`; `clear_text.py` lists the commands that print secrets
 - Commit a temporary change, and take it back: `hashell/configuration/objects.py`
 - Handle a signal, or keep it from a cleanup: `hashell/interrupts.py`
-- Show progress: `hashell/views/progress/progress.py`
+- Show progress: `hashell/views/progress.py`
 - Say what the cluster is doing, in words: `hashell/planning/waiting/activity.py`
 - Draw with rich: `hashell/views/rich_text.py`
 - Preview a change, ask about it, tell its effect: `hashell/configuration/gate/gate.py`

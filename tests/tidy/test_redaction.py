@@ -18,7 +18,7 @@ pytestmark = pytest.mark.gate
 
 DRAWING = {
     "hashell.views.redaction.streams": "it is the way out",
-    "hashell.views.progress.progress": "it masks and cleans each text, then paints it",
+    "hashell.views.progress": "it masks and cleans each text, then paints it",
     "hashell.terminal.follow": "it masks and cleans each event, then paints it",
     "hashell.terminal.repeat": "it draws outcomes with `show`",
     "hashell.terminal.mon.screen": "it prints the panes that it has drawn",

@@ -22,7 +22,7 @@ from hashell.grammar.bind import Call, Target
 from hashell.grammar.kinds import Use
 from hashell.grammar.words import join
 from hashell.settings import HOST
-from hashell.views.progress.progress import progress_here
+from hashell.views.progress import progress_here
 from hashell.views.render import tell, warn
 from hashelld.model.text import STATEMENTS
 

@@ -37,7 +37,7 @@ from hashell.outcomes import Message
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashell.views.redaction.streams import complain
 from hashelld import __version__
 from hashelld.cib.document import Cib

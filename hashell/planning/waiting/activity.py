@@ -8,7 +8,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.views.progress.steps import Step, StepState
+from hashell.views.steps import Step, StepState
 from hashelld.cib.document import Cib
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number

@@ -20,7 +20,7 @@ from hashell.session.goals import Want
 from hashell.session.retry import Clock, EventClock, NotYet, wait_until
 from hashell.session.running import Stage
 from hashell.session.session import Session
-from hashell.views.progress.steps import fitting
+from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import with_members
 from hashelld.cib.view import TicketState

@@ -13,10 +13,10 @@ from hashell.terminal.mon.state import Monitor
 from hashell.views.events import line_of
 from hashell.views.fitting import cut, rule, shown_width
 from hashell.views.layout import one_line, pad, paragraph
-from hashell.views.progress.steps import fitting
 from hashell.views.rows import Row, rows_of
 from hashell.views.screenful import findings_within, folded, room_for_findings
 from hashell.views.status import head_lines
+from hashell.views.steps import fitting
 from hashell.views.theme import Style, Theme
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.model.controls import clean

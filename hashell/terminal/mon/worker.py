@@ -24,7 +24,7 @@ from hashell.session.session import Session
 from hashell.terminal.follow import News
 from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost, Result, Said, Told, Waits
 from hashell.terminal.mon.lines import result_of
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashell.views.redaction.streams import complain, safe
 from hashell.views.redaction.typed import without_controls
 from hashelld.wire.client import Changed, GetStatus, StatusIs

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import signal
 import subprocess
 import sys
@@ -123,6 +124,27 @@ def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(tmp_pat
         assert "Kept" not in again.out, "the new version knows the scripts as its own"
         assert "service:later" in call(programs, "clustat").ok().out
         assert daemon.end(signal.SIGTERM) == 0
+
+
+@pytest.mark.slow
+@pytest.mark.release
+@pytest.mark.parametrize("is_upgrade", [True, False], ids=["upgrade", "downgrade"])
+def test_cluster_run_goes_on_to_the_next_node_when_it_has_replaced_its_own_files(
+    tmp_path: Path, released: Path, is_upgrade: bool
+):
+    before, after = (released, ROOT) if is_upgrade else (ROOT, released)
+    installed, ssh = tmp_path / "lib", tmp_path / "bin" / "ssh"
+    install(before, installed)
+    install(after, tmp_path / "next")
+    ssh.parent.mkdir()
+    ssh.write_text("#!/bin/sh\necho 'this is the next node' >&2\nexit 255\n")
+    ssh.chmod(0o755)
+    update = f"cd {shlex.quote(str(tmp_path))} && rm -r lib && mv next lib"
+    with LoopbackCluster(tmp_path, names=("node1",), timers=PATIENT) as cluster:
+        cluster.start()
+        more = {"HASHELL_SOCKET": str(cluster["node1"].socket), "PATH": f"{ssh.parent}:/usr/bin:/bin"}
+        ran = run_program("hashell", "cluster", "run", update, "node1", "node2", more=more, root=installed)
+    assert ran.err.splitlines() == ["error: node2: this is the next node", "It succeeded on node1."]
 
 
 @pytest.mark.parametrize("program", LOADING)

@@ -13,7 +13,7 @@ from hashell.cluster.crash_test.run import crash_test
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.outcomes import Message
 from hashell.session.options import Options
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire import client as wire

@@ -12,8 +12,8 @@ from hashell.planning.waiting.activity import ended, under_way
 from hashell.planning.waiting.wait import QUIET_S, settle
 from hashell.run import run_line
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
-from hashell.views.progress.steps import Step, StepState, fitting
+from hashell.views.progress import Progress
+from hashell.views.steps import Step, StepState, fitting
 from hashelld.model.ids import NodeId, Version
 from hashelld.wire import client as wire
 from hashelld.wire.work import UnderWay

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.errors import Refused, TimedOut, Unreachable
 from hashell.session.retry import LIMIT_S, NotYet, wait_until
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
 from hashelld.model.ids import Epoch, NodeId
 from hashelld.model.node import Node

@@ -12,14 +12,14 @@ import pexpect
 import pytest
 
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from tests.shell.memory import MemoryClient
 from tests.shell.terminal.screen import LIMIT_S, Terminal, environment
 
 
 BEGIN = """\
 import sys
-from hashell.views.progress.progress import progress_here
+from hashell.views.progress import progress_here
 progress = progress_here(as_json=False, shows_waits=True)
 """
 UNTIL_ENTER = f"{BEGIN}with progress.waiting(sys.argv[1]): input()"
@@ -128,7 +128,7 @@ def test_a_text_is_not_markup_and_stays_in_one_line(terminal, tmp_path):
 def test_a_password_prompt_is_not_drawn_over(tmp_path):
     code = f"""{BEGIN}
 import termios, threading
-from hashell.views.progress.spinner import DELAY_S
+from hashell.views.spinner import DELAY_S
 modes = termios.tcgetattr(0)
 modes[3] &= ~termios.ECHO
 termios.tcsetattr(0, termios.TCSANOW, modes)
@@ -163,7 +163,7 @@ def test_a_dumb_terminal_and_json_get_no_spinner(tmp_path, kind, more, start):
 def test_actions_are_drawn_live_and_erased_at_the_end(terminal, tmp_path):
     code = f"""{BEGIN}
 import signal
-from hashell.views.progress.steps import Step, StepState
+from hashell.views.steps import Step, StepState
 progress.text("first")
 with progress.waiting("waiting"):
     done = Step("stopped slow on node1", StepState.DONE, 300)

@@ -20,8 +20,8 @@ from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.retry import EVENT_MS, Patience
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
-from hashell.views.progress.steps import Step
+from hashell.views.progress import Progress
+from hashell.views.steps import Step
 from hashelld.core.events import Terminate
 from hashelld.wire.client import Answer, Isolate, Request
 from tests.shell.memory import TestAgents, TestPrograms

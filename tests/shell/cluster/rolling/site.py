@@ -15,7 +15,7 @@ from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.outcomes import Message
 from hashell.session.options import Options
 from hashell.session.session import Session
-from hashell.views.progress.progress import Progress
+from hashell.views.progress import Progress
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import SetAttribute
 from tests.shell.memory import NODES, WEB, Shell

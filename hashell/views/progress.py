@@ -11,11 +11,11 @@ from typing import Final, TextIO
 
 from hashell.outcomes import Outcome
 from hashell.views.layout import one_line, pad, paragraph
-from hashell.views.progress.spinner import Spinner
-from hashell.views.progress.steps import Step, StepState
 from hashell.views.redaction.streams import complain, safe
 from hashell.views.redaction.typed import without_controls
 from hashell.views.render import render, theme_of
+from hashell.views.spinner import Spinner
+from hashell.views.steps import Step, StepState
 from hashell.views.theme import Style
 from hashelld.model.secrecy.values import masked
 

@@ -16,8 +16,8 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final, TextIO
 
 from hashell.views.layout import one_line, width_of
-from hashell.views.progress.steps import Step, StepState, fitting
 from hashell.views.render import WIDTH_DEFAULT, theme_of
+from hashell.views.steps import Step, StepState, fitting
 from hashell.views.theme import Style, Theme
 
 

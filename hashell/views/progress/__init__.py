@@ -1,1 +1,0 @@
-"""Shows what a long command has done, and what it waits for."""
