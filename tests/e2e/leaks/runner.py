@@ -113,6 +113,8 @@ def _become(job: Job, output: int) -> None:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(output, 1)
     os.dup2(output, 2)
+    # The server's stream remembers that it could seek: pytest collects standard error in a file.
+    sys.stderr = os.fdopen(2, "w", buffering=1, errors="backslashreplace", closefd=False)
     os.chdir(job.folder)
     os.environ.update(job.variables)
     if job.words[0].startswith("/"):
