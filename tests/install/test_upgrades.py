@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import LAST_RELEASE
+from hashelld import __version__
+from tests.e2e.released.releases import LAST_RELEASE, TOO_OLD, VERSIONS
 from tests.install.debian import BUILD_LIMIT_S, Debian
 from tests.install.guide import BLOCKS, ON_DEBIAN_12, blocks_of, script
 from tests.install.machines import CHOOSE_CIPHER, Lan, addresses_of, trust
@@ -24,8 +25,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "debootstrap", "
 
 NODES = ("node1", "node2")
 LIMIT_S = 120.0
-BUILD_RELEASED = f"""
-git -C "$0" archive {LAST_RELEASE} ':!tests' | tar -x
+BUILD_RELEASED = """
+git -C "$0" archive "$2" ':!tests' | tar -x
 DPKG_DEB_COMPRESSOR_LEVEL=0 "$1" -m hashell.packaging
 """
 FETCH_DEBIAN_13 = """
@@ -55,6 +56,13 @@ def server12(memory: Path, debian: Debian, package: Path) -> Debian:
     return made
 
 
+def package_of(release: str, folder: Path) -> Path:
+    """Build the package of a release in a new folder."""
+    folder.mkdir()
+    subprocess.run(["sh", "-ec", BUILD_RELEASED, ROOT, sys.executable, release], cwd=folder, check=True)
+    return next(folder.glob("dist/*.deb"))
+
+
 def sh(host: Host, text: str) -> str:
     return host.run("bash", "-ec", text, limit_s=BUILD_LIMIT_S).ok().out
 
@@ -64,9 +72,8 @@ def test_a_serving_pair_goes_from_the_last_release_on_debian_12_to_debian_13(
     memory: Path, server12: Debian, tmp_path: Path
 ) -> None:
     rolling, _, leave, come_back, _ = blocks_of((ROOT / "man/hashell-upgrading.7.md").read_text(encoding="utf-8"))
-    subprocess.run(["sh", "-ec", BUILD_RELEASED, ROOT, sys.executable], cwd=tmp_path, check=True)
     system = server12.copy(memory / "released")
-    system.give(next(tmp_path.glob("dist/*.deb")), "/root/released.deb")
+    system.give(package_of(LAST_RELEASE, tmp_path / "released"), "/root/released.deb")
     system.run(f"apt-get install -q -y /root/released.deb {CHOOSE_CIPHER} {FETCH_DEBIAN_13}").ok()
     with Lan(memory / "upgraded", NODES, system) as lan, Bmcs(lan, memory / "upgraded-power") as bmcs:
         start_serving(lan, bmcs)
@@ -106,6 +113,37 @@ def start_serving(lan: Lan, bmcs: Bmcs) -> None:
     *preparation, service = BLOCKS[2:6]
     for block in (*preparation, "hashell cluster run 'rm -f /root/runs'", service):
         sh(lan["node1"], script(block, words))
+
+
+def test_the_package_refuses_an_update_that_the_daemon_would_not_survive(
+    memory: Path, server12: Debian, tmp_path: Path
+) -> None:
+    system, secret = server12.copy(memory / "too-old"), "/etc/hashell/secrets/board"
+    system.give(package_of(TOO_OLD, tmp_path / "old"), "/root/old.deb")
+    system.give(package_of(LAST_RELEASE, tmp_path / "released"), "/root/released.deb")
+    with Lan(memory / "refused", ("node1",), system) as lan:
+        host = lan["node1"]
+        host.boot()
+        sh(host, f"apt-get install -y /root/old.deb; hashell cluster init node1={host.address} --timers cloud")
+        sh(host, "systemctl start hashelld; hashell cluster wait_for_startup")
+        check_refusal(host, "still runs hashelld 0.4.0", installed=TOO_OLD)
+        sh(host, "apt-get install -y /root/released.deb")
+        check_refusal(host, "still runs hashelld 0.4.0", installed=LAST_RELEASE)
+
+        sh(host, f"umask 077; mkdir -p $(dirname {secret}); echo s3cret | iconv -t UTF-16 >{secret}")
+        sh(host, "systemctl restart hashelld")
+        check_refusal(host, f"are in UTF-16, which is no longer read:\n{secret}\n", installed=LAST_RELEASE)
+
+        sh(host, f"echo s3cret >{secret}; apt-get install -y /root/hashell_*.deb; systemctl restart hashelld")
+        assert f"hashell {__version__}, hashelld {__version__}" in host.shell("version").ok().out
+
+
+def check_refusal(host: Host, reason: str, installed: str) -> None:
+    """Today's package is refused, and the installed release is whole and works."""
+    refused = host.run("sh", "-c", "apt-get install -y /root/hashell_*.deb 2>&1")
+    assert (refused.code, reason in refused.out.replace("\r", "")) == (100, True), refused.out
+    assert sh(host, "dpkg --audit; dpkg --verify hashell") == ""
+    assert f"hashell {VERSIONS[installed]}, hashelld " in host.shell("version").ok().out
 
 
 def test_nodes_with_debian_12_and_13_set_each_other_up(memory: Path, server12: Debian, bare13: Debian) -> None:

@@ -40,6 +40,8 @@ RELEASES = tuple(VERSIONS)
 """The released commits, oldest first. What they have stored must still open: see `tests/stored/`."""
 LAST_RELEASE = next(one for one in reversed(RELEASES) if VERSIONS[one] != __version__)
 """The only release that works together with today's version, which may itself be listed already."""
+(TOO_OLD,) = (one for one in RELEASES if VERSIONS[one] == "0.4.0")
+"""The newest release from which an upgrade is refused."""
 PACKAGES = ("hashell", "hashelld")
 PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0

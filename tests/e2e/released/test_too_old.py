@@ -10,14 +10,13 @@ from pathlib import Path
 import pytest
 
 from hashell.packaging.debian import FILES
-from tests.e2e.released.releases import LAST_RELEASE, LIMIT_S, VERSIONS, unpack
+from tests.e2e.released.releases import LAST_RELEASE, LIMIT_S, TOO_OLD, unpack
 from tests.labs.loopback import CALM_UPGRADE, ROOT, Daemon, LoopbackCluster, Ran, environment, run_to_end
 from tests.labs.waiting import let_pass, wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("fence_dummy")]
 
-(TOO_OLD,) = (commit for commit, version in VERSIONS.items() if version == "0.4.0")
 CONFIGURATION = """\
 configure
 primitive power stonith:fence_dummy params status_file={folder}/power pcmk_host_list="node1 node2"
