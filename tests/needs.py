@@ -71,6 +71,7 @@ PACKAGES = {
     "keepalived": "keepalived",
     "cl_status": "heartbeat",
     "setpriv": "util-linux",
+    "unshare": "util-linux",
     "killall": "psmisc",
     "ha_cluster_exporter": "prometheus-hacluster-exporter",
     "crm_verify": "pacemaker-cli-utils",

@@ -384,10 +384,10 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The latest fencing actions of this DC, or of this node if there is no DC. The newest comes last."""
     incidents: tuple[Incident, ...] = ()
     """The incidents that are not over or ended in the last day, the oldest first."""
-    can_forecast: bool = False
-    """There is a DC, and the user may ask it for `GetForecast`."""
     lacked_by: dict[str, tuple[NodeId, ...]] = {}
     """Only the shell of 0.5.0 reads this and `refusals`. It uses no feature that is not named here without peers."""
+    can_forecast: bool = False
+    """There is a DC, and the user may ask it for `GetForecast`."""
     refusals: dict[str, str] = {}
     """An empty text for each feature of `OF_ALL_NODES`. Without one, the shell of 0.5.0 refuses the feature."""
     pills: dict[NodeId, str] = {}

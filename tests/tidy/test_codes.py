@@ -20,7 +20,16 @@ DIAGNOSTIC = {"Diagnostic", "error", "objection", "_diagnostic", "_report", "ref
 """What makes a diagnostic, with the code as its second argument."""
 OF_UNKNOWN = {"report_unknown": 2, "refuse_unknown": 2, "check_word": 3, "_read_options": 2, "_read_given": 2}
 """What makes the code `unknown-WHAT`, and the place of WHAT among its arguments."""
-CHECKS = ("hashell.editing", "hashell.language", "hashelld.cib", "hashell.configuration", "hashell.cluster.recipes")
+CHECKS = (
+    "hashell.editing",
+    "hashell.language",
+    "hashelld.cib",
+    "hashell.configuration",
+    "hashell.cluster.recipes",
+    "hashell.commands.script",
+)
+OF_LAST_RELEASE = {"older-nodes"}
+"""Its daemon sends these, and the shell passes them on."""
 LISTED = [code for codes in CODES for code in codes]
 
 
@@ -50,7 +59,7 @@ def test_the_list_has_the_codes_of_the_source():
     kinds = {
         one.kind for one in vars(errors).values() if isinstance(one, type) and issubclass(one, errors.HashellError)
     }
-    assert sorted(LISTED) == sorted(found | kinds | {UNSUPPORTED})
+    assert sorted(LISTED) == sorted(found | kinds | {UNSUPPORTED} | OF_LAST_RELEASE)
 
 
 def test_the_schema_lists_each_code_with_its_meaning():

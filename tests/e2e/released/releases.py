@@ -42,6 +42,21 @@ LAST_RELEASE = next(one for one in reversed(RELEASES) if VERSIONS[one] != __vers
 """The only release that works together with today's version, which may itself be listed already."""
 (TOO_OLD,) = (one for one in RELEASES if VERSIONS[one] == "0.4.0")
 """The newest release from which an upgrade is refused."""
+DROPPED = {
+    "hashelld.cib.view.ClusterView": ("lost",),
+    "hashelld.cib.view.NodeView": ("keeps_holds", "lacks_pauses"),
+    "hashelld.wire.client.StatusIs": (
+        "can_acknowledge",
+        "can_choose_fencing",
+        "can_take_large_commits",
+        "device_callers",
+        "older_agents",
+        "without_address",
+        "without_retries",
+    ),
+    "hashelld.wire.self_check.SelfCheck": ("has_unit_timeouts",),
+}
+"""Fields of maps that are not stored, and that the last release has only for older ones, or never sends."""
 PACKAGES = ("hashell", "hashelld")
 PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0

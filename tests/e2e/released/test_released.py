@@ -24,6 +24,7 @@ from hashelld.wire.client import Ask, Tell
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
+from tests.e2e.released.releases import DROPPED
 from tests.e2e.released.shapes import NEW, Comparison, Shapes
 from tests.labs.loopback import ROOT, environment, run_program
 
@@ -47,21 +48,8 @@ VALUES = {
     "hashell.cluster.config_files:Token": Token,
 }
 """Everything that both versions read or write, by its name in the last release: messages, stores, disks, drafts."""
-DROPPED = {
-    "hashelld.cib.view.ClusterView": ("lost",),
-    "hashelld.cib.view.NodeView": ("keeps_holds", "lacks_pauses"),
-    "hashelld.wire.client.StatusIs": (
-        "can_acknowledge",
-        "can_choose_fencing",
-        "can_take_large_commits",
-        "device_callers",
-        "older_agents",
-        "without_address",
-        "without_retries",
-    ),
-    "hashelld.wire.self_check.SelfCheck": ("has_unit_timeouts",),
-}
-"""Fields of maps that are not stored, and that the last release has only for older ones, or never sends."""
+ALWAYS_SET = ("Beat.5.13 was", "Summary.newest_order was", ".setup<None>.checks[].daemon_version was")
+"""Fields that the last release always fills. Their defaults, and None, only stood for older ones."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands
@@ -90,6 +78,7 @@ def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> No
     differences = [line for name, old, new in roots for line in comparison.of(old, new, name.partition(":")[2])]
     # A daemon refuses a request that it does not know, so a new kind of request is harmless.
     wrong = [line for line in differences if not (line.startswith("Ask.2<") and line.endswith(NEW))]
+    wrong = [line for line in wrong if not any(field in line for field in ALWAYS_SET)]
     assert not wrong, "\n".join(wrong)
 
 

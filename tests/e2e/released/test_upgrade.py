@@ -24,6 +24,7 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from tests.e2e.released.releases import (
+    DROPPED,
     LIMIT_S,
     VERSIONS,
     Mixed,
@@ -216,9 +217,11 @@ def await_equal_pictures(mixed: Mixed) -> None:
 
 def compare_shells(daemon: Daemon, released: Path) -> None:
     """Check what scripts rely on: the exit codes, and every field of `--json` with its type."""
+    dropped = {field for fields in DROPPED.values() for field in fields}
     for _ in range(TRIES):
         before, now = (daemon.shell("--json", "-f", "-", text=READ, root=root).ok() for root in (released, ROOT))
-        lost = fields_in(before.out) - fields_in(now.out)
+        missing = fields_in(before.out) - fields_in(now.out)
+        lost = {(path, kind) for path, kind in missing if path.rpartition(".")[2].removesuffix("[]") not in dropped}
         if not lost:
             break
     assert not lost, f"--json of today's hashell lacks (statement, field, type): {sorted(lost)}"
