@@ -48,6 +48,11 @@ def load_all_code() -> None:
         _load(package)
 
 
+def load_views() -> None:
+    """The same for a command that only has to show its progress and its outcome afterwards. This is much quicker."""
+    _load("hashell.views")
+
+
 def _load(name: str) -> None:
     """Import a module, or a package with all that it contains."""
     from importlib import import_module

@@ -19,7 +19,7 @@ from hashell.grammar.kinds import Use, flag, path, program
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session.session import Session
-from hashell.start import load_all_code
+from hashell.start import load_views
 from hashelld.model.wording import listed
 
 
@@ -44,7 +44,7 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     runner.require_root(names)
     session.intend(f"run this on {listed(names)}: {line}")
     if runner.own in names:
-        load_all_code()  # The command may update hashell on this node.
+        load_views()  # The command may update hashell on this node.
     return _table([(node, _run_on(session, runner, node, line)) for node in names])
 
 

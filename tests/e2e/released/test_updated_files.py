@@ -128,14 +128,15 @@ def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(tmp_pat
 
 @pytest.mark.slow
 @pytest.mark.release
-@pytest.mark.parametrize("is_upgrade", [True, False], ids=["upgrade", "downgrade"])
+@pytest.mark.parametrize("is_upgrade", [True, False], ids=["the upgrade", "a later one, in which all modules move"])
 def test_cluster_run_goes_on_to_the_next_node_when_it_has_replaced_its_own_files(
     tmp_path: Path, released: Path, is_upgrade: bool
 ):
-    before, after = (released, ROOT) if is_upgrade else (ROOT, released)
     installed, ssh = tmp_path / "lib", tmp_path / "bin" / "ssh"
-    install(before, installed)
-    install(after, tmp_path / "next")
+    install(released if is_upgrade else ROOT, installed)
+    (tmp_path / "next").mkdir()
+    if is_upgrade:
+        install(ROOT, tmp_path / "next")
     ssh.parent.mkdir()
     ssh.write_text("#!/bin/sh\necho 'this is the next node' >&2\nexit 255\n")
     ssh.chmod(0o755)
