@@ -12,7 +12,6 @@ cluster would disagree. So the names are kept from contradicting each other:
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable
 from typing import Final
 
@@ -20,6 +19,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.properties import NEW_IGNORED, NEW_WIN, Values, properties, unconditional_properties
+from hashelld.model.number import version_numbers
 from hashelld.model.options import NEW_NAMES, property_names
 from hashelld.model.resource import NvPair
 
@@ -27,7 +27,6 @@ from hashelld.model.resource import NvPair
 _FIRST_RELEASE: Final = (3, 0, 2)
 _FIRST_FEATURE_SET: Final = (3, 20, 5)
 """Some distributions build from a state between two releases."""
-_NUMBERS: Final = re.compile(r"(\d{1,6})\.(\d{1,6})\.(\d{1,6})", re.ASCII)
 
 
 def as_pacemaker_reads(cib: Cib, feature_set: str = "") -> Cib:
@@ -37,13 +36,13 @@ def as_pacemaker_reads(cib: Cib, feature_set: str = "") -> Cib:
     version = properties(cib).dc_version or ""
     if "hashell" in version:  # Our own `cibadmin` has printed it.
         return cib
-    is_old = is_too_old(version) and _numbers(feature_set) < _FIRST_FEATURE_SET
+    is_old = is_too_old(version) and version_numbers(feature_set) < _FIRST_FEATURE_SET
     return marked(cib, NEW_IGNORED if is_old else NEW_WIN)
 
 
 def is_too_old(version: str) -> bool:
     """Is this the `dc-version` of a Pacemaker that lacks the new names?"""
-    return () < _numbers(version) < _FIRST_RELEASE
+    return () < version_numbers(version) < _FIRST_RELEASE
 
 
 def marked(cib: Cib, new_names: str) -> Cib:
@@ -103,11 +102,6 @@ def with_old_names(cib: Cib) -> Cib:
         else:
             cib = _with_pairs(cib, {new}, None, with_rules=True)
     return marked(cib, "")
-
-
-def _numbers(version: str) -> tuple[int, ...]:
-    found = _NUMBERS.match(version)
-    return tuple(map(int, found.groups())) if found else ()
 
 
 def _sets(objects: Iterable[Object]) -> list[Properties]:

@@ -8,8 +8,11 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.model.pattern import pattern
+
 
 _DIGITS_MAX: Final = 18
+_VERSION: Final = pattern(r"(?a)(\d{1,6})\.(\d{1,6})\.(\d{1,6})")
 
 
 def is_number(text: str) -> bool:
@@ -22,3 +25,9 @@ def saturated(digits: str) -> int:
     body = digits.lstrip("+-").lstrip("0") or "0"
     value = int(body) if len(body) <= _DIGITS_MAX + 2 else 100_000_000_000_000_000_000
     return -value if digits.startswith("-") else value
+
+
+def version_numbers(version: str) -> tuple[int, ...]:
+    """The numbers with which a version begins, for comparisons; none if it is not known."""
+    found = _VERSION.match(version)
+    return tuple(map(int, found.groups())) if found else ()

@@ -25,8 +25,7 @@ def fencing_warning(session: Session, intent: Intent) -> str:
     if not _may_cost_fencing(session, intent):
         return ""
     try:
-        has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing
-        if not has_fencing or session.status().quorum == HIDDEN_QUORUM:
+        if not _has_fencing(session, intent) or session.status().quorum == HIDDEN_QUORUM:
             return ""
         from hashell.planning.forecast.new_fencings import new_fencings
 
@@ -47,7 +46,7 @@ def lost_files_warning(session: Session, intent: Intent) -> str:
         from hashell.planning.forecast.lost_files import lost_for_managed
 
         found = lost_for_managed(session.applied_view(), status, intent)
-        has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing
+        has_fencing = _has_fencing(session, intent)
     except (HashellError, Unplannable):
         return ""
     harm = "may be fenced before a start elsewhere" if has_fencing else "may keep it from starting elsewhere"
@@ -74,6 +73,11 @@ def to_confirm(session: Session, intent: Intent, harm: str = "") -> str:
     if warning and (options.yes or session.is_in_procedure or not session.is_interactive):
         _refuse(session, warning)
     return warning
+
+
+def _has_fencing(session: Session, intent: Intent) -> bool:
+    """Is fencing enabled after the change?"""
+    return properties(edited(session.applied().cib, intent.edits)).has_fencing
 
 
 def _may_cost_fencing(session: Session, intent: Intent) -> bool:

@@ -10,6 +10,7 @@ from hashell.status.findings.self_checks import names_silent_pings
 from hashell.status.missing_votes import way_to_quorum
 from hashell.views.times import since
 from hashelld.cib.properties import NoQuorum, properties
+from hashelld.model.number import version_numbers
 from hashelld.model.wording import listed, times
 from hashelld.wire.features import OLDEST_VERSION
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
@@ -106,7 +107,7 @@ def versions(facts: Facts) -> Iterator[Finding]:
     for node, version in sorted(running.items()):
         nodes.setdefault(version, []).append(node)
     unknown = nodes.pop("", [])
-    if status.daemon_version and _numbers(status.daemon_version) < _numbers(OLDEST_VERSION):
+    if () < version_numbers(status.daemon_version) < version_numbers(OLDEST_VERSION):
         text = f"this shell does not work with hashelld {status.daemon_version} on {status.node}"
         advice = f"go through {OLDEST_VERSION}: install it on all nodes, and restart their daemons"
         yield Finding(WARNING, "version", "VERSION", text, advice=advice)
@@ -115,10 +116,6 @@ def versions(facts: Facts) -> Iterator[Finding]:
         text = f"the nodes run different versions of hashelld: {each}"
         text += f"; not known for {listed(unknown)}" if unknown else ""
         yield Finding(NOTE, "version", "VERSION", text, advice="finish the upgrade: see hashell-upgrading(7)")
-
-
-def _numbers(version: str) -> list[int]:
-    return [int(part) for part in version.split(".") if part.isdecimal()]
 
 
 def _by_cause(unsafe: tuple[str, ...]) -> list[str]:

@@ -210,7 +210,7 @@ class DelegatedCalls:
 
 def device_callers(state: NodeState) -> tuple[NodeId, ...]:
     """The connected nodes that call devices for each other, this one included."""
-    nodes = {state.node, *state.membership.heard}.difference(state.remotes, state.membership.too_old)
+    nodes = state.compatible.difference(state.remotes)
     return tuple(sorted(node for node in nodes if not state.is_arbiter(node)))
 
 

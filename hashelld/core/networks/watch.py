@@ -45,7 +45,7 @@ class NetworkWatch:
         self._watched = self._asked = WatchNetworks()
         self._seen: NetworksSeen | None = None
         self._published: int | None = None
-        """When the attributes last agreed with `_seen`: their number of changes, and whether all peers watched."""
+        """The number of changes of the attributes when they last agreed with `_seen`."""
 
     def on_seen(self, seen: NetworksSeen) -> None:
         """The world has noticed a change."""

@@ -24,5 +24,5 @@ def _named_by_dc(machines: Machines) -> tuple[tuple[ResourceId, NodeId], ...]:
     if machines.role.dc is not None:
         return machines.role.dc.controller.recoveries.stops
     summary, (order, _) = last_summary(machines.role.summary), machines.member.newest_order
-    is_current = (summary.version.epoch, summary.newest_order or 0) >= (order.epoch, order.call)
+    is_current = (summary.version.epoch, summary.newest_order) >= (order.epoch, order.call)
     return summary.recoveries.stops if is_current else ()
