@@ -39,7 +39,7 @@ _PULLS: Final = ("Wants", "Requires", "BindsTo", "Upholds")
 _PULLED_BY: Final = ("WantedBy", "RequiredBy", "BoundBy", "UpheldBy")
 _STOPS_WITH: Final = ("PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom")
 _PROPERTIES: Final = (
-    *_PULLS, *_PULLED_BY, *_STOPS_WITH, "Id", "Names", "LoadState", "FragmentPath", "SourcePath", "UnitFileState",
+    *_PULLS, *_PULLED_BY, *_STOPS_WITH, "Id", "Names", "LoadState", "FragmentPath", "SourcePath",
     "Triggers", "TriggeredBy", "StopWhenUnneeded", "Type", "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost",
     "TasksCurrent", "Persistent", "TimersCalendar", "Where",
 )  # fmt: skip
@@ -52,7 +52,6 @@ class UnitFacts(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     aliases: tuple[str, ...] = ()
     can_start: bool = True
     """Not if it is missing or masked, or if it is only a mount that another program has made."""
-    is_enabled: bool = False
     is_init_script: bool = False
     pulls: tuple[str, ...] = ()
     """The units that its start also starts."""
@@ -126,7 +125,7 @@ def _related(roots: set[str], found: dict[str, UnitFacts]) -> set[str]:
             if not is_upwards:
                 others = (*unit.pulls, *unit.triggers)
             else:
-                others = unit.triggered_by if name in roots else (*unit.pulled_by, *unit.triggered_by)
+                others = () if name in roots else (*unit.pulled_by, *unit.triggered_by)
             new = {one for one in others if one not in names and (is_upwards or not is_of_system(one))} - AT_BOOT
             names |= new
             left += new
@@ -157,7 +156,6 @@ def _unit_of(shown: dict[str, list[str]]) -> UnitFacts:
         name=name,
         aliases=tuple(one for one in units("Names") if one != name),
         can_start=value("LoadState") == "loaded" and bool(value("FragmentPath")),
-        is_enabled=value("UnitFileState") == "enabled",
         is_init_script="/init.d/" in value("SourcePath"),
         pulls=units(*_PULLS),
         pulled_by=units(*_PULLED_BY),

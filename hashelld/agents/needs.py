@@ -22,7 +22,7 @@ from hashelld.model.addresses.floating import (
     identity_of,
 )
 from hashelld.model.agents.device import told_to_device
-from hashelld.model.agents.units import unit_name
+from hashelld.model.agents.units import UNIT_CLASSES, unit_name
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
@@ -73,6 +73,27 @@ class Starter(NamedTuple):
     name: str
     why: str
     mend: str
+
+
+class Guarding(NamedTuple):
+    """The services that only the cluster may start on a node."""
+
+    keys: Mapping[Service, tuple[str, ...]]
+    """The `guard_key` of the primitives of each."""
+    shared: frozenset[Service] = frozenset()
+    """Those that may run on several nodes at once."""
+    lifted: frozenset[str] = frozenset()
+    """The keys in maintenance. Their units may start until it ends, or until the node boots."""
+
+
+def own_unit(agent: Agent) -> str:
+    """The unit that the agent names; empty if it names none. systemd makes one of each init script."""
+    return unit_name(agent.type) if agent.standard in (*UNIT_CLASSES, "lsb") else ""
+
+
+def guard_key(name: str, agent: Agent) -> str:
+    """By what the guard knows a primitive. That of a unit does not change with a new id."""
+    return own_unit(agent) or name
 
 
 def services_of(primitives: Iterable[tuple[str, Agent, Mapping[str, str]]]) -> dict[str, Service]:

@@ -23,6 +23,7 @@ from hashelld.model.score import INFINITY, format_score
 PREFER: Final = "cli-prefer-"
 BAN: Final = "cli-ban-"
 FAILBACK: Final = "failback-"
+REBUILD: Final = "rebuild-"
 """It follows one of these in the names of the constraints of a failback."""
 
 
@@ -44,7 +45,7 @@ def ban(resource: ResourceId, node: NodeId, role: str | None = None) -> Location
 
 def rebuild_ban(clone: ResourceId, node: NodeId) -> Location:
     """The constraint that keeps a database from being probed or started on a node whose data is to be replaced."""
-    name = ConstraintId(f"rebuild-{clone}-on-{node}")
+    name = ConstraintId(f"{REBUILD}{clone}-on-{node}")
     return replace(ban(clone, node), id=name, options=(("resource-discovery", "never"),))
 
 

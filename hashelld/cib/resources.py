@@ -11,6 +11,7 @@ from typing import Final
 
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object
+from hashelld.cib.properties import properties
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX, children_of
 from hashelld.model.cut_off import PING_NODES
 from hashelld.model.option import parse_boolean
@@ -187,6 +188,15 @@ def ping_nodes_of(cib: Cib, primitive: Primitive) -> list[str]:
     """The words of its meta attribute `ping-nodes`."""
     meta = inherited_meta(cib, primitive) | _own_meta(AttributeSets(cib), primitive)
     return meta.get(PING_NODES, "").replace(",", " ").split()
+
+
+def is_set_unmanaged(cib: Cib, name: str) -> bool:
+    """Has it is-managed=false, itself or from above? Maintenance does not count."""
+    resource = cib.find(name)
+    if not isinstance(resource, Resource):
+        return False
+    said = (inherited_meta(cib, resource) | _own_meta(AttributeSets(cib), resource)).get("is-managed")
+    return not properties(cib).is_managed_by_default if said is None else parse_boolean(said) is False
 
 
 def is_to_stop(resource: object) -> bool:

@@ -9,7 +9,7 @@ import msgspec
 
 from hashelld.agents.kinds import Invocation
 from hashelld.agents.mounts import MountPoint
-from hashelld.agents.needs import Need, Service
+from hashelld.agents.needs import Guarding, Need, Service
 from hashelld.agents.signs import Sign
 from hashelld.model.addresses.floating import Identity
 from hashelld.model.cut_off import CutOffFrom
@@ -314,6 +314,8 @@ class CheckMachine(msgspec.Struct, frozen=True):
     """When one of these appears on the node, its network is asked whether another machine has it."""
     services: tuple[Service, ...] = ()
     """Would a boot start these?"""
+    guarding: Guarding | None = None
+    """systemd is to start those only for the cluster. None: the guard stays as it is."""
 
 
 class WatchNetworks(msgspec.Struct, frozen=True, kw_only=True):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashelld.agents.kinds import Read
 from hashelld.cib.maintenance import is_in_maintenance
-from hashelld.cib.view import NodeView
+from hashelld.cib.view import NodeView, Unmanaged
 from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.attributes.shared import SharedAttributes
 from hashelld.core.clients.access_tokens import AccessTokens
@@ -32,6 +32,7 @@ from hashelld.core.message_checks import MessageChecks
 from hashelld.core.networks.watch import NetworkWatch
 from hashelld.core.numbering import Numbering
 from hashelld.core.planning import Planning
+from hashelld.core.self_check.guarding import GuardedResources
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.self_check.shared import SelfChecks
 from hashelld.core.settings import Settings
@@ -90,7 +91,8 @@ class Machines:
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.held = HeldPrimaries(state, self.lrm, runs.take, self._told_nodes)
-        self.own_check = OwnCheck(state, self.lrm, disk, self.pills, self.alerts, self.held)
+        guarded = GuardedResources(state, self._told_unmanaged)
+        self.own_check = OwnCheck(state, self.lrm, disk, self.pills, self.alerts, self.held, guarded)
         self.checks = SelfChecks(state, self.own_check)
         self.networks = NetworkWatch(state, self.lrm, self.attributes.own, self.own_check, self.checks.of_peer)
         self.moves = Moves(state, self._last_node)
@@ -99,6 +101,9 @@ class Machines:
         told = last_summary(self.role.summary).unmanaged
         is_told = resource in told.resources and resource not in told.resumed
         return is_told or is_in_maintenance(self.state.log.cib, self.state.node)
+
+    def _told_unmanaged(self) -> Unmanaged | None:
+        return last_summary(self.role.summary).unmanaged if self._has_dc() else None
 
     def _has_dc(self) -> bool:
         return self._followed() is not None

@@ -99,6 +99,7 @@ from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
+from hashelld.wire.started import StartRecord
 
 
 Draw = Callable[[int, int], int]
@@ -189,6 +190,8 @@ class World:
             state=config.state,
         )
         self.checker = opened.enter_context(closing(checker))
+        for record in self.stored.started:
+            self._permit(record.resource, record)
         self._networks = opened.enter_context(closing(Watcher(config, self.clock, self.inbox.put)))
 
     def _open_pings(self, opened: ExitStack) -> None:
@@ -411,6 +414,7 @@ class World:
         folder, counter = self._state_folder, self.stored.incarnation.counter
         match effect:
             case KeepStarted():
+                self._permit(effect.resource, effect.record)
                 write = partial(keep_started, folder, effect.resource, effect.record)
                 self._keep("io.started-unnoted", write, effect.resource)
             case KeepDevices():
@@ -419,6 +423,11 @@ class World:
                 self._keep("io.attributes-unnoted", partial(keep_attributes, folder, counter, effect.kept))
             case KeepLeases():
                 self._keep("io.leases-unnoted", partial(keep_leases, folder, counter, effect.leases, self._life))
+
+    def _permit(self, resource: ResourceId, record: StartRecord | None) -> None:
+        """A record exists from before the start until after the stop. So long, systemd may start its units."""
+        if self.checker.permits is not None:
+            self.checker.permits.note(resource, None if record is None else record.agent)
 
     def _cut_off(self, until_ms: Millis) -> None:
         if self._cut_off_until_ms != FALL_SILENT.until_ms:

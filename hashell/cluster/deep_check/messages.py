@@ -58,6 +58,8 @@ class NodeRequest(msgspec.Struct, frozen=True, kw_only=True):
     addresses: tuple[AddressTask, ...] = ()
     services: dict[str, Service] = {}
     """By resource, what a boot must not start. A request without a node asks only that, of any machine."""
+    expects_guard: bool = False
+    """The services are not committed yet. What hashelld will then guard does not count."""
 
 
 class FileState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -40,10 +40,11 @@ from hashell.files import read_bytes
 from hashelld.agents import fence, ocf
 from hashelld.agents.classes import last_words
 from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
-from hashelld.agents.needs import enabled_of, users_of
+from hashelld.agents.needs import Guarding, enabled_of, users_of
 from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
 from hashelld.io.addresses.duplicates import GAP_MS, held, holders, own_hardware
+from hashelld.io.boot.guard import can_guard, guarded_units
 from hashelld.io.boot.starters import BootWatch
 from hashelld.model.addresses.floating import Identity
 from hashelld.model.agents.device import told_to_device
@@ -87,8 +88,12 @@ def answer_request() -> str:
 
 
 def _enabled(request: NodeRequest) -> tuple[Lack, ...]:
-    users = users_of(request.services)
-    return enabled_of(users, BootWatch().starters(tuple(users)))
+    users, watch = users_of(request.services), BootWatch()
+    guarded = guarded_units()
+    if request.expects_guard and can_guard():
+        guards = watch.guards(tuple(users), Guarding({service: tuple(names) for service, names in users.items()}))
+        guarded |= {unit for unit, guard in guards.items() if guard.keys}
+    return enabled_of(users, watch.starters(tuple(users), guarded))
 
 
 def _with_holders(report: NodeReport, tasks: tuple[AddressTask, ...]) -> NodeReport:

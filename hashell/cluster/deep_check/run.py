@@ -69,9 +69,13 @@ def check_deeply(session: Session) -> tuple[DeepCheck, dict[NodeId, tuple[Lack, 
     return judge(requests, told, plan.bundles, view.cib, closed), enabled
 
 
-def enabled_on(look: Callable[[Script], Answer], services: dict[str, Service]) -> tuple[Lack, ...] | str:
+def enabled_on(
+    look: Callable[[Script], Answer], services: dict[str, Service], *, expects_guard: bool
+) -> tuple[Lack, ...] | str:
     """What a boot of a machine would start of these, or why that is not known. `look` runs a script there."""
-    request = NodeRequest(node=NodeId(""), is_pacemaker=False, key=b"", tasks=(), services=services)
+    request = NodeRequest(
+        node=NodeId(""), is_pacemaker=False, key=b"", tasks=(), services=services, expects_guard=expects_guard
+    )
     answer = look(_CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=round(READ_S)))
     report = _report(answer)
     return report.enabled if isinstance(report, NodeReport) else report

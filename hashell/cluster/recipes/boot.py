@@ -35,7 +35,8 @@ def with_boot(surveyed: Survey, preconditions: Sequence[Precondition], cluster: 
     if not services or any(result.state == "unmet" for point in asking for result in point.results):
         return surveyed
     nodes = [node for node in cluster.nodes if node not in surveyed.unseen]
-    answers = on_each(nodes, lambda node: enabled_on(partial(look, node), services))
+    is_hashelld = cluster.status.view is None or not cluster.status.view.is_of_pacemaker
+    answers = on_each(nodes, lambda node: enabled_on(partial(look, node), services, expects_guard=is_hashelld))
     results = [result for node, answer in answers.items() for result in _results(node, answer)]
     results += (Result(state="unchecked", node=node, why=why) for node, why in surveyed.unseen.items())
     has_data = any(one.term == "fencing" for one in preconditions)

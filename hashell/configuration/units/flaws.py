@@ -26,7 +26,6 @@ class FlawKind(enum.Enum):
 
     LEFT_BEHIND = "unit-left-behind"
     APART = "unit-apart"
-    AT_BOOT = "unit-at-boot"
     REPEATS = "unit-repeats"
     UNWATCHED = "unit-unwatched"
 
@@ -50,7 +49,7 @@ def flaws_of(resource: str, resources: UnitResources, facts: Iterable[UnitFacts]
     family = _Family(resource, root, resources, units)
     if resources.is_everywhere(resource):
         return [*family.unwatched()]
-    return [*family.left_behind(), *family.apart(), *family.at_boot(), *family.repeats(), *family.unwatched()]
+    return [*family.left_behind(), *family.apart(), *family.repeats(), *family.unwatched()]
 
 
 class _Family:
@@ -62,8 +61,6 @@ class _Family:
         """Those that only this resource starts."""
         self._managed: dict[str, str] = {}
         """Those that are resources, with their ids. Each is judged by itself."""
-        self._shared: list[UnitFacts] = []
-        """Those that every node starts."""
         seen, left = {root.name}, [root]
         for unit in left:
             for one in self._known((*unit.pulls, *unit.triggers)):
@@ -72,9 +69,7 @@ class _Family:
                 seen.add(one.name)
                 if owner := self._owner(one):
                     self._managed[one.name] = owner
-                elif self._starter_at_boot(one):
-                    self._shared.append(one)
-                else:
+                elif not self._starts_at_boot(one):
                     self._relatives[one.name] = one
                     left.append(one)
         self._pulled = {name for unit in left for name in unit.pulls}
@@ -101,18 +96,6 @@ class _Family:
             if not (self._resources.is_everywhere(owner) or self._resources.are_together(self._resource, owner)):
                 text = f"{self._root.name} also starts {name}, but the cluster may run that on another node, as {owner}"
                 yield UnitFlaw(FlawKind.APART, text, f"put {owner} and {self._resource} in one group")
-
-    def at_boot(self) -> Iterator[UnitFlaw]:
-        """Parts and triggers of the unit that every node starts. The nodes report it if the unit itself is enabled."""
-        root = self._root
-        triggers = [one for one in self._known(root.triggered_by) if not self._owner(one)]
-        parts = [one for one in self._shared if root.name in one.stops_with or one.name in root.triggers]
-        for one in dict.fromkeys((*triggers, *parts)):
-            if (starter := self._starter_at_boot(one)) and starter.is_enabled:
-                relation = "can start" if one in triggers else "belongs to"
-                text = f"{one.name} {relation} {root.name}, but every node starts it at boot"
-                disable = f"run systemctl disable {quote(starter.name)} on all nodes"
-                yield UnitFlaw(FlawKind.AT_BOOT, text, f"{disable}, and stop it where {self._resource} does not run")
 
     def repeats(self) -> Iterator[UnitFlaw]:
         """Each node knows only the runs of its own timer."""
@@ -160,18 +143,18 @@ class _Family:
                 return stopping
             stopping |= more
 
-    def _starter_at_boot(self, unit: UnitFacts) -> UnitFacts | None:
-        """The unit by which the boot starts this one, or has it started on demand. No resource counts as such."""
+    def _starts_at_boot(self, unit: UnitFacts) -> bool:
+        """Does the boot start it, or have it started on demand? A start by a resource does not count."""
         seen, left = {unit.name}, [unit]
         for one in left:
             if not AT_BOOT.isdisjoint(one.pulled_by):
-                return one
+                return True
             for name in (*one.pulled_by, *one.triggered_by):
                 above = self._units.get(name)
                 if above and name not in seen and not self._owner(above):
                     seen.add(name)
                     left.append(above)
-        return None
+        return False
 
     def _owner(self, unit: UnitFacts) -> str:
         names = (unit.name, *unit.aliases, unit.mount_point if unit.kind == "mount" else "")

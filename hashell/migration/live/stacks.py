@@ -13,6 +13,7 @@ from hashell.settings import HASHELLD, PACEMAKER
 
 _SYSTEMCTL: Final = Script.beside(__file__, "systemctl.sh")
 _HAS_ENDED: Final = Script.beside(__file__, "has_ended.sh")
+_LIFT_GUARD: Final = Script.beside(__file__, "lift_guard.sh")
 _SET_STORE_ASIDE: Final = Script.beside(__file__, "set_store_aside.sh")
 
 
@@ -87,7 +88,7 @@ def hashelld_stack(service: Service) -> Stack:
         name=HASHELLD,
         title="hashelld",
         units=(service.unit,),
-        stop=service_script("disable --now", service),
+        stop=service_script("disable --now", service) + _LIFT_GUARD,
         start=_SET_STORE_ASIDE.given(unit=service.unit, state=service.state) + service_script("enable --now", service),
         has_arbiter=True,
     )

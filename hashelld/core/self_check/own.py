@@ -18,6 +18,7 @@ from hashelld.core.fencing.pills import Pills
 from hashelld.core.lrm.held import HeldPrimaries
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.planning import Job
+from hashelld.core.self_check.guarding import GuardedResources
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
 from hashelld.core.self_check.strays import Suspects, suspects
 from hashelld.core.state import NodeState
@@ -44,9 +45,16 @@ class OwnCheck:
     """Works the needs out anew when the configuration, an attribute or a date has changed them."""
 
     def __init__(
-        self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills, alerts: Alerts, held: HeldPrimaries
+        self,
+        state: NodeState,
+        lrm: Lrm,
+        disk: QuorumDiskVote,
+        pills: Pills,
+        alerts: Alerts,
+        held: HeldPrimaries,
+        guarded: GuardedResources,
     ) -> None:
-        self._held = held
+        self._held, self._guarded = held, guarded
         self._state, self._lrm, self._disk, self._pills, self._alerts = state, lrm, disk, pills, alerts
         self.keys = KeysLoaded(())
         self.networks: tuple[Network, ...] = ()
@@ -68,7 +76,7 @@ class OwnCheck:
         self._enabled: tuple[Lack, ...] = ()
         self._duplicates: tuple[Duplicate, ...] = ()
         self._first_number = 0
-        """The number of the first check of the present needs. Later ones only look at suspects again."""
+        """The number of the first check of the present needs. Later ones have other suspects, or another guard."""
         self._suspects: Suspects = {}
         self._confirmed: Suspects = {}
 
@@ -90,9 +98,14 @@ class OwnCheck:
         before, self._suspects = self._suspects, suspects(self._found.running, self._needs.users, self._lrm.table)
         if needs is not self._needs or disks != self._asked.disks:
             self._first_number = self._asked.number + 1
-        if self._first_number > self._asked.number or self._suspects.items() - before.items():
+        if self._job is None and not self._has_failed:
+            self._guarded.follow(self._needs.services)
+        guarding = self._guarded.guarding
+        has_news = guarding is not self._asked.guarding or bool(self._suspects.items() - before.items())
+        if self._first_number > self._asked.number or has_news:
             needs, number = self._needs, self._asked.number + 1
-            self._asked = CheckMachine(number, tuple(needs.users), disks, tuple(needs.unique), tuple(needs.services))
+            services = tuple(needs.services)
+            self._asked = CheckMachine(number, tuple(needs.users), disks, tuple(needs.unique), services, guarding)
             state.emit(self._asked)
 
     def _have_facts_changed(self, wall_ms: int) -> bool:

@@ -1,4 +1,4 @@
-"""Finds out whether a boot of this machine would start a resource without the cluster.
+"""Keeps systemd from starting resources without the cluster, and finds what else a boot of this machine would start.
 
-systemd is not asked: it knows only what it read at its last reload, whereas the next boot reads the files anew.
+Units are read from their files. systemd knows only what it read at its last reload, and only units that are in use.
 """

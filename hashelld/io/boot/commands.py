@@ -1,6 +1,6 @@
 """Finds the commands in the start of a unit, and in the scripts that it runs. Nothing is run.
 
-It is no shell: it takes every branch but a restart of what is active, and knows only variables that get a plain value.
+It is no shell: it takes every branch, and knows only variables that get a plain value.
 """
 
 from __future__ import annotations
@@ -27,12 +27,6 @@ _NO_COMMANDS: Final = re.compile(
     )""",
     re.MULTILINE | re.VERBOSE,
 )
-_RESTART_IF_ACTIVE: Final = re.compile(
-    r"""(?<![^\s;&|(]) (?<!![ ]) [/\w]{0,32} systemctl (?:[ ]-\S+)* [ ]is-active (?:[ ]-\S+)* [ ]([^\s;&]+)
-        (?:[ ](?:-|\d?>|&>)[^\s;]*)* [ ]* (?:&& | [;\n] \s* then) \s+
-        [/\w]{0,32} systemctl (?:[ ]-\S+)* [ ]restart [ ]\1 (?=[ ]*(?:[\n;&|)]|\d?>|\Z))""",
-    re.VERBOSE,
-)
 _QUOTED: Final = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)""")
 _VARIABLE: Final = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?[-=]([^{}]*))?\})")
 _ASSIGNMENT: Final = re.compile(r"([A-Za-z_]\w*)=(.*)", re.DOTALL)
@@ -40,7 +34,18 @@ _KEYWORDS: Final = frozenset({"if", "then", "elif", "else", "while", "until", "d
 _SHELLS: Final = frozenset({"sh", "bash", "dash", "ksh", "zsh"})
 _LAUNCHERS: Final = frozenset({"exec", "nohup", "setsid", "daemon", "start_daemon", "start-stop-daemon"})
 """In a script, they start its server, rather than prepare that."""
-_WRAPPERS: Final = _LAUNCHERS | {"env", "su", "sudo", "runuser", "setpriv", "nice", "ionice", "taskset", "numactl"}
+_WRAPPERS: Final = _LAUNCHERS | {
+    "env",
+    "timeout",
+    "su",
+    "sudo",
+    "runuser",
+    "setpriv",
+    "nice",
+    "ionice",
+    "taskset",
+    "numactl",
+}
 _OF_PACKAGES: Final = re.compile(r"/(usr/(?!local/)|s?bin/|lib)")
 """Their scripts serve many purposes, so their commands say little about this start."""
 _REDIRECTION: Final = re.compile(r"\d?[<>]+")
@@ -82,7 +87,7 @@ class Reader:
 
     def _simple_commands(self, text: str) -> Iterator[list[str]]:
         words: list[str] = []
-        text = _RESTART_IF_ACTIVE.sub("true", _NO_COMMANDS.sub("", text.replace("\\\n", " ")))
+        text = _NO_COMMANDS.sub("", text.replace("\\\n", " "))
         for token in _TOKEN.findall(text + "\n"):
             if self._words_left <= 0:
                 return

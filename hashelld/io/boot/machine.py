@@ -6,7 +6,7 @@ import os
 import posixpath
 import re
 import stat
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Final
 
@@ -30,16 +30,26 @@ class Machine:
         self._statuses: dict[str, os.stat_result | None] = {}
         self._real: dict[str, str] = {}
         self._watched: dict[str, tuple[int, ...] | None] = {}
-        self._of_network = self._network_mounts()
+        self._mounts = self._mount_table()
+        self._of_network = _of_network(self._mounts)
+        self._asked_mounts: set[str] = set()
         self._avoided.update(set(self._of_network) - {"/"})
         self._avoided.update({self._resolved(path) for path in avoided} - {"/"})
         self._statuses.clear()
 
     def has_changed(self) -> bool:
         """Would any question so far get another answer now?"""
-        if self._network_mounts() != self._of_network:  # A watched path may be on one of them now.
+        mounts = self._mount_table()
+        if _of_network(mounts) != self._of_network:  # A watched path may be on one of them now.
+            return True
+        if not self._asked_mounts.isdisjoint(mounts.keys() ^ self._mounts.keys()):
             return True
         return any(_looks(_lstat(self.root + path)) != looks for path, looks in self._watched.items())
+
+    def is_mounted(self, folder: str) -> bool:
+        """Is it a mount point now?"""
+        self._asked_mounts.add(self.real(folder))
+        return self.real(folder) in self._mounts
 
     def real(self, path: str) -> str:
         """The path without symbolic links, as far as it exists."""
@@ -100,10 +110,15 @@ class Machine:
                 self._watched[path] = _looks(found)
         return self._statuses[path]
 
-    def _network_mounts(self) -> list[str]:
+    def _mount_table(self) -> dict[str, str]:
+        """The type of each mount point."""
         with suppress(OSError), open(f"{self.root}/proc/self/mounts", errors="replace") as table:  # noqa: PTH123
-            return [unescaped(row[1]) for row in map(str.split, table) if len(row) > 2 and _MAY_HANG.match(row[2])]
-        return []
+            return {unescaped(row[1]): row[2] for row in map(str.split, table) if len(row) > 2}
+        return {}
+
+
+def _of_network(mounts: Mapping[str, str]) -> list[str]:
+    return [folder for folder, kind in mounts.items() if _MAY_HANG.match(kind)]
 
 
 def unescaped(field: str) -> str:

@@ -5,17 +5,13 @@ from __future__ import annotations
 import os
 import posixpath
 import re
-import select
 import stat
-from _thread import start_new_thread
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from signal import SIGKILL
 from typing import Final, NamedTuple
 
-from hashelld.io.agents.spawning import spawn
-from hashelld.io.boot.commands import program_path
 from hashelld.io.boot.machine import Machine, unescaped
+from hashelld.io.boot.programs import output_of
+from hashelld.model.agents.units import unit_of_path
 
 
 FSTAB: Final = "/etc/fstab"
@@ -33,9 +29,14 @@ class Mount(NamedTuple):
     options: tuple[str, ...] = ()
 
     @property
+    def has_automount(self) -> bool:
+        """Is this line of fstab mounted at the first access?"""
+        return "x-systemd.automount" in self.options or "comment=systemd.automount" in self.options
+
+    @property
     def is_automatic(self) -> bool:
         """Does a boot mount this line of fstab, or set it up for the first access? The last word counts."""
-        if "x-systemd.automount" in self.options or "comment=systemd.automount" in self.options:
+        if self.has_automount:
             return True
         said = [option for option in self.options if option in ("auto", "noauto")]
         return said[-1:] != ["noauto"] and not self.wanted_by
@@ -48,9 +49,9 @@ class Mount(NamedTuple):
 
     @property
     def needs(self) -> list[str]:
-        """The units, and the paths with the mounts above them, that systemd starts first, even with `noauto`."""
-        found = (re.fullmatch(r"x-systemd\.(?:requires|wants)(?:-mounts-for)?=(.*)", option) for option in self.options)
-        return [self.source, self.folder, *(one[1] for one in found if one)]
+        """The units, and the paths with the mounts above them, that this line of fstab requires."""
+        found = (re.fullmatch(r"x-systemd\.requires(?:-mounts-for)?=(.*)", option) for option in self.options)
+        return [self.source, *(one[1] for one in found if one)]
 
 
 def read_fstab(machine: Machine) -> Iterator[Mount]:
@@ -70,6 +71,12 @@ def mounted_by(words: Sequence[str]) -> Mount | None:
     return Mount(operands[0], operands[-1]) if operands else None
 
 
+def fsck_unit(mount: Mount) -> str:
+    """The unit that checks its device; empty if it has none."""
+    device = _path_of(mount.source)
+    return f"systemd-fsck@{unit_of_path(device).removesuffix('.mount')}.service" if device.startswith("/dev/") else ""
+
+
 class Devices:
     """Compares the mounts of resources with others."""
 
@@ -79,20 +86,29 @@ class Devices:
         self._has_hung = False
         """Disks hang together, so no other one is asked then: the rest of the self-check waits meanwhile."""
 
-    def is_same(self, ours: Mount, other: Mount) -> bool:
+    def may_be_same(self, ours: Mount, other: Mount) -> bool:
         """The mount point counts, too: a node that stands by may be unable to see the device, as with DRBD."""
-        machine = self._machine
-        if ours.folder.startswith("/") and machine.real(ours.folder) == machine.real(other.folder):
-            return True
+        return self._has_same_folder(ours, other) or self._has_same_disk(ours, other)
+
+    def is_same(self, ours: Mount, other: Mount) -> bool:
+        """Is that certain? What is mounted elsewhere now may be a local disk that has this name only on this node."""
+        if self._has_same_folder(ours, other):
+            return ours.source.rstrip("/") == other.source.rstrip("/") or self._has_same_disk(ours, other)
+        return self._has_same_disk(ours, other) and not self._machine.is_mounted(other.folder)
+
+    def _has_same_folder(self, ours: Mount, other: Mount) -> bool:
+        return ours.folder.startswith("/") and self._machine.real(ours.folder) == self._machine.real(other.folder)
+
+    def _has_same_disk(self, ours: Mount, other: Mount) -> bool:
         own, others = _path_of(ours.source), _path_of(other.source)
         if not (self._names(own) | self._below(own)).isdisjoint(self._names(others)):
             return True
         return self._has_tag(own, others) or self._has_tag(others, own)
 
     def _names(self, source: str) -> set[str]:
-        """Empty for a folder that is bound, and for `tmpfs` and the like: many mounts have these."""
+        """Empty for a folder that is bound, a network share, `tmpfs` and the like: many mounts may have these."""
         if not source.startswith("/") or source.startswith("//"):
-            return {source.rstrip("/")} if re.search(r":/|^//", source) else set()
+            return set()
         found = self._machine.status(source)
         if found is not None and stat.S_ISBLK(found.st_mode):
             return {_number(found)}
@@ -117,7 +133,8 @@ class Devices:
         if found is None or not (stat.S_ISBLK(found.st_mode) or stat.S_ISREG(found.st_mode)):
             return False
         if device not in self._tags:
-            said = None if self._has_hung else _blkid(self._machine, device)
+            words = ("blkid", "-p", "-o", "export", self._machine.root + self._machine.real(device))
+            said = None if self._has_hung else output_of(self._machine, words, _BLKID_S)
             self._has_hung = said is None
             lines = re.findall(r"(?m)^(?:UUID|LABEL)=.*", re.sub(r"\\(.)", r"\1", said or ""))
             self._tags[device] = set(map(_path_of, lines))
@@ -136,23 +153,3 @@ def _path_of(source: str) -> str:
 
 def _number(device: os.stat_result) -> str:
     return f"{os.major(device.st_rdev)}:{os.minor(device.st_rdev)}"
-
-
-def _blkid(machine: Machine, device: str) -> str | None:
-    """What it says; None if the disk hangs. Only that process then waits for the disk, and may outlast its kill."""
-    program, path = (machine.root + one for one in (program_path(machine, "blkid"), machine.real(device)))
-    read_end, write_end = os.pipe()
-    with os.fdopen(read_end, "rb", 0) as said, os.fdopen(write_end, "wb", 0) as out, suppress(OSError, ValueError):
-        pid = spawn((program, "-p", "-o", "export", path), {}, [out.fileno()] * 3)
-        out.close()
-        poller = select.poll()
-        poller.register(said, select.POLLHUP)
-        if not poller.poll(_BLKID_S * 1000):
-            os.kill(pid, SIGKILL)
-            with suppress(RuntimeError):
-                start_new_thread(os.waitpid, (pid, 0))
-            return None
-        text = said.read(select.PIPE_BUF).decode(errors="replace")
-        os.waitpid(pid, 0)
-        return text
-    return ""

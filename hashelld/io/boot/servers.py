@@ -68,9 +68,21 @@ class Server(NamedTuple):
     """Its program, and the arguments that may tell instances apart. None if only its name is known."""
     variables: Mapping[str, str] = {}
     """What tells instances apart only if both have it: the environment, and options that name sockets or devices."""
+    arguments: tuple[str, ...] = ()
+    is_main: bool = True
+    """False: it is one of the many commands of a script, or only the name of its unit suggests it."""
 
     def is_same(self, other: Server) -> bool:
-        """Would both run the same instance?"""
+        """Is it certain that the other one runs this instance, and has no other job?"""
+        if not (other.is_main and self.may_be_same(other)):
+            return False
+        if self.call is not None and self.name not in _SPELLINGS:
+            return self.is_main and (self.arguments, self.variables) == (other.arguments, other.variables)
+        is_usual = self.name in _SPELLINGS and self.places == other.places
+        return is_usual or bool(self.places & other.places - {_USUAL})
+
+    def may_be_same(self, other: Server) -> bool:
+        """Would both run the same instance, as far as one can tell?"""
         if self.name != other.name:
             return False
         if self.call is None or other.call is None or self.name in _SPELLINGS:
@@ -99,11 +111,17 @@ def servers_of_start(machine: Machine, start: Start, *, only_main: bool = False)
     if all(one.words[0] == "sh" for one in commands):
         return []
     starts = [one for one in commands if not is_no_start(one.words)]
-    found = [(one, _of_command(machine, start, one.words)) for one in starts]
-    servers = [server for one, server in found if one.is_main or not only_main or server.name in _SPELLINGS]
     name = _name(start.unit.partition("@")[0].removesuffix(".service"))
+    found = [(one, _of_command(machine, start, one.words)) for one in starts]
+    servers = [
+        server._replace(is_main=one.is_main or server.name == name)
+        for one, server in found
+        if one.is_main or not only_main or server.name in _SPELLINGS
+    ]
     if starts and (name in _SPELLINGS or not only_main) and all(one.name not in (name, *ENGINES) for one in servers):
-        servers.append(_of_command(machine, start, starts[0].words, name)._replace(call=None))
+        servers.append(
+            _of_command(machine, start, starts[0].words, name)._replace(call=None, is_main=name in _SPELLINGS)
+        )
     # A script also calls its server without arguments, as in `$DAEMON -t`.
     placed = {one.name for one in servers if _USUAL not in one.places}
     return [one for one in servers if one.name not in placed or _USUAL not in one.places]
@@ -151,7 +169,7 @@ def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str 
     if not places:  # Any other path may make it a second instance, unless that belongs to the program.
         places = frozenset({one for one in paths if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
     variables |= {label: value for label, value in given if _STATE.search(value) and not _OF_PROCESS.search(value)}
-    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call), variables)
+    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call), variables, tuple(words[1:]))
 
 
 def _choices(words: Sequence[str], arguments: Iterable[tuple[str, str]], variables: Mapping[str, str]) -> Iterator[str]:

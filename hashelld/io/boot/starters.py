@@ -1,20 +1,18 @@
-"""Compares resources with all that a boot starts."""
+"""Compares resources with the units of this machine: which of those to guard, and what else a boot starts."""
 
 from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterable, Iterator, Sequence
-from functools import cached_property
+from collections.abc import Iterator, Sequence
 from shlex import quote
 from typing import Final
 
-from hashelld.agents.needs import Service, Starter
+from hashelld.agents.needs import Guarding, Service, Starter
 from hashelld.cib.resources import provided_path
-from hashelld.io.boot.commands import Reader
+from hashelld.io.boot.guarded import Guard, guards_of
 from hashelld.io.boot.machine import Machine
-from hashelld.io.boot.mounts import Devices, Mount, mounted_by
-from hashelld.io.boot.servers import ENGINES, Server, Start, servers_of_agent, servers_of_start
+from hashelld.io.boot.matches import Matches
 from hashelld.io.boot.units import Unit, Units
 from hashelld.io.boot.walk import Walk
 from hashelld.model.agents.units import UNIT_CLASSES, path_of_unit, unit_name
@@ -22,128 +20,93 @@ from hashelld.model.agents.units import UNIT_CLASSES, path_of_unit, unit_name
 
 _STARTERS_TOLD_MAX: Final = 4
 """For one resource."""
+_HYPERVISORS: Final = {"qemu": "", "libxl": "-c xen:///system ", "lxc": "-c lxc:///system "}
+"""libvirt's folder for each, and the option that virsh needs for it."""
 
 Starters = dict[Service, tuple[Starter, ...]]
 
 
 class BootWatch:
-    """Answers the same question again and again, and reads the files anew only after one of them has changed."""
+    """Answers the same questions again and again, and reads the files anew only after one of them has changed."""
 
     def __init__(self, root: str = "") -> None:
         self._root = root
-        self._last: tuple[Sequence[Service], Machine, Starters] | None = None
+        self._boot: _Boot | None = None
 
-    def starters(self, services: Sequence[Service]) -> Starters:
-        """Those of the services that a boot would start, each with what starts it."""
+    def guards(self, services: Sequence[Service], guarding: Guarding) -> dict[str, Guard]:
+        """The guards by unit. `guarding` names some of the services."""
+        return boot.guards(guarding) if (boot := self._read(services)) else {}
+
+    def starters(self, services: Sequence[Service], guarded: frozenset[str] = frozenset()) -> Starters:
+        """Those of the services that a boot would start although these units are guarded, each with what starts it."""
+        return boot.starters(guarded) if (boot := self._read(services)) else {}
+
+    def _read(self, services: Sequence[Service]) -> _Boot | None:
         services = list(filter(_may_start_at_boot, services))
         if not services:
-            return {}
-        if self._last is None or self._last[0] != services or self._last[1].has_changed():
-            machine = Machine(self._root, filter(None, map(_folder_of, services)))
-            boot = _Boot(machine)
-            found = {one: tuple(map(_as_text, dict.fromkeys(boot.starters(one)))) for one in services}
-            self._last = services, machine, {one: each[:_STARTERS_TOLD_MAX] for one, each in found.items() if each}
-        return self._last[2]
+            self._boot = None
+        elif self._boot is None or self._boot.services != services or self._boot.machine.has_changed():
+            self._boot = _Boot(Machine(self._root, filter(None, map(_folder_of, services))), services)
+        return self._boot
 
 
 class _Boot:
-    def __init__(self, machine: Machine) -> None:
-        self._machine, self._units, self._devices = machine, Units(machine), Devices(machine)
+    def __init__(self, machine: Machine, services: Sequence[Service]) -> None:
+        self.machine, self.services, self._units = machine, services, Units(machine)
         self._walk = Walk(machine, self._units)
         self._walk.run()
+        among = {unit.name: unit for unit in self._units.all} if self._walk.has_systemd else {}
+        among |= {name: unit for name, (unit, _) in self._walk.started.items()}
+        self._among = list(among.values())
+        self._matches = Matches(machine, self._units, self._among)
+        self._guards: tuple[Guarding, dict[str, Guard]] | None = None
+        self._starters: tuple[frozenset[str], Starters] | None = None
 
-    def starters(self, service: Service) -> Iterator[Starter]:
-        agent, given = service.agent, dict(service.parameters)
-        if agent.standard != "ocf":
-            yield from self._of_unit(unit_name(agent.type), is_named=agent.standard in UNIT_CLASSES)
-        if agent.standard not in ("ocf", "heartbeat"):
-            return
-        if agent.type == "Filesystem":
-            yield from self._of_mount(Mount(given.get("device", given.get("1", "")), provided_path(agent.type, given)))
-        elif agent.type in ("Process", "anything"):
-            line = given.get("command") or f"{given.get('binfile', '')} {given.get('cmdline_options', '')}"
-            commands = list(Reader(self._machine, {}).commands(line))
-            start = Start(commands, folder=given.get("directory") or given.get("workdir", ""))
-            yield from self._of_servers(servers_of_start(self._machine, start, only_main=True))
-        elif agent.type == "VirtualDomain":
-            yield from self._of_guest(given.get("config", ""))
-        elif agent.type in ENGINES:
-            yield from self._containers.get((agent.type, given.get("name", "")), ())
-        else:
-            yield from self._of_servers(servers_of_agent(self._machine, agent.type, given))
+    def guards(self, guarding: Guarding) -> dict[str, Guard]:
+        keys = {service: each for service, each in guarding.keys.items() if _may_start_at_boot(service)}
+        guarding = Guarding(keys, guarding.shared)
+        if self._guards is None or self._guards[0] != guarding:
+            self._guards = guarding, guards_of(self._units, self._among, self._matches, self._walk.started, guarding)
+        return self._guards[1]
 
-    def _of_unit(self, name: str, *, is_named: bool) -> Iterator[Starter]:
+    def starters(self, guarded: frozenset[str]) -> Starters:
+        if self._starters is None or self._starters[0] != guarded:
+            found = {one: tuple(map(_as_text, dict.fromkeys(self._of(one, guarded)))) for one in self.services}
+            self._starters = guarded, {one: each[:_STARTERS_TOLD_MAX] for one, each in found.items() if each}
+        return self._starters[1]
+
+    def _of(self, service: Service, guarded: frozenset[str]) -> Iterator[Starter]:
         """Without systemd, enabled units start nothing. But a resource that names one expects systemd."""
-        started = self._walk.started if is_named else self._started
-        unit = self._units.get(name)
-        for one in (unit, *self._parts(unit)):
-            found = [started[one.name][1]] if one.name in started else []
-            found += self._of_mount(one.mount) if one.mount else ()
-            found += self._of_servers(servers_of_start(self._machine, self._units.start(one), only_main=True))
-            is_link = self._units.is_link(name) or self._units.is_link(one.name)
-            yield from (_for_own_unit(one, starter, is_link=is_link) for starter in found)
-
-    def _parts(self, unit: Unit) -> Iterator[Unit]:
-        """The unit that it triggers. A unit that runs nothing, such as a target, stands for its parts."""
-        if unit.triggered:
-            yield self._units.get(unit.triggered)
-        elif unit.name not in self._walk.started and not servers_of_start(self._machine, self._units.start(unit)):
-            yield from self._by_whole.get(unit.name, ())
+        if service.agent.type == "VirtualDomain":
+            yield from self._of_guest(dict(service.parameters).get("config", ""))
+            return
+        walk = self._walk
+        has_units = walk.has_systemd or service.agent.standard in UNIT_CLASSES
+        for unit, _, own in self._matches.of(service):
+            is_started = unit.name in (walk.started if has_units else walk.without_systemd)
+            if is_started and unit.name not in guarded:
+                starter = walk.started[unit.name][1]
+                yield starter if own is None else self._for_own_unit(service, own, starter)
 
     def _of_guest(self, config: str) -> Iterator[Starter]:
-        named = re.search(r"<name>([^<]*)</name>", self._machine.text(config))
+        named = re.search(r"<name>([^<]*)</name>", self.machine.text(config))
         name = named[1] if named else posixpath.basename(config).removesuffix(".xml")
-        if self._machine.status(f"/etc/libvirt/qemu/autostart/{name}.xml") is not None:
-            yield Starter(f"the autostart of {name}", "that", f"run virsh autostart --disable {quote(name)}")
+        for folder, option in _HYPERVISORS.items():
+            if self.machine.status(f"/etc/libvirt/{folder}/autostart/{name}.xml") is not None:
+                yield Starter(
+                    f"the autostart of {name}", "that", f"run virsh {option}autostart --disable {quote(name)}"
+                )
 
-    def _of_mount(self, ours: Mount) -> Iterator[Starter]:
-        return (starter for other, starter in self._mounts if self._devices.is_same(ours, other))
-
-    def _of_servers(self, servers: Iterable[Server]) -> Iterator[Starter]:
-        for ours in servers:
-            yield from (starter for other, starter in self._servers.get(ours.name, ()) if ours.is_same(other))
-
-    @cached_property
-    def _started(self) -> dict[str, tuple[Unit, Starter]]:
-        walk = self._walk
-        return {name: one for name, one in walk.started.items() if walk.has_systemd or name in walk.without_systemd}
-
-    @cached_property
-    def _by_whole(self) -> dict[str, list[Unit]]:
-        found: dict[str, list[Unit]] = {}
-        for unit, _ in self._started.values():
-            for whole in " ".join(unit.values("PartOf")).split():
-                found.setdefault(whole, []).append(unit)
-        return found
-
-    @cached_property
-    def _servers(self) -> dict[str, list[tuple[Server, Starter]]]:
-        found: dict[str, list[tuple[Server, Starter]]] = {}
-        for unit, starter in self._started.values():
-            for one in servers_of_start(self._machine, self._units.start(unit)):
-                found.setdefault(one.name, []).append((one, starter))
-        return found
-
-    @cached_property
-    def _mounts(self) -> list[tuple[Mount, Starter]]:
-        found = [(unit.mount, starter) for unit, starter in self._started.values() if unit.mount is not None]
-        return found + [(mount, starter) for words, starter in self._calls_of("mount") if (mount := mounted_by(words))]
-
-    @cached_property
-    def _containers(self) -> dict[tuple[str, str], list[Starter]]:
-        found: dict[tuple[str, str], list[Starter]] = {}
-        for engine in ENGINES:
-            for words, starter in self._calls_of(engine):
-                if named := re.match(
-                    r"\S+ (?:container )?(?:start(?: -\S+)* |run .*?--name[ =])(\S+)", " ".join(words)
-                ):
-                    found.setdefault((engine, named[1]), []).append(starter)
-        return found
-
-    def _calls_of(self, program: str) -> Iterator[tuple[tuple[str, ...], Starter]]:
-        for unit, starter in self._started.values():
-            commands = self._units.start(unit).commands
-            yield from ((one.words, starter) for one in commands if posixpath.basename(one.words[0]) == program)
+    def _for_own_unit(self, service: Service, unit: Unit, starter: Starter) -> Starter:
+        """A resource needs the line of fstab that its unit is made of, and the link that gives the unit its name."""
+        is_link = self._units.is_link(unit_name(service.agent.type)) or self._units.is_link(unit.name)
+        if is_link and starter.name == unit.name and starter.why.startswith("/etc/systemd/"):
+            return starter._replace(mend=f"run rm {quote(starter.why)}")
+        if unit.line is None or not starter.name.startswith(f"the mount of {unit.line.source} "):
+            return starter
+        return starter._replace(
+            mend=f"give {unit.line.folder} the option noauto in /etc/fstab, and no x-systemd option"
+        )
 
 
 def _may_start_at_boot(service: Service) -> bool:
@@ -155,15 +118,6 @@ def _folder_of(service: Service) -> str:
     if service.agent.type.endswith((".mount", ".automount")):
         return path_of_unit(service.agent.type)
     return "" if service.agent.type == "symlink" else provided_path(service.agent.type, dict(service.parameters))
-
-
-def _for_own_unit(unit: Unit, starter: Starter, *, is_link: bool) -> Starter:
-    """A resource needs the line of fstab that its unit is made of, and the link that gives the unit its name."""
-    if is_link and starter.name == unit.name and starter.why.startswith("/etc/systemd/"):
-        return starter._replace(mend=f"run rm {quote(starter.why)}")
-    if unit.line is None or not starter.name.startswith(f"the mount of {unit.line.source} "):
-        return starter
-    return starter._replace(mend=f"give {unit.line.folder} the option noauto in /etc/fstab, and no x-systemd option")
 
 
 def _as_text(starter: Starter) -> Starter:

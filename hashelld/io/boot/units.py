@@ -13,12 +13,17 @@ from hashelld.io.boot.commands import Reader
 from hashelld.io.boot.machine import Machine
 from hashelld.io.boot.mounts import FSTAB, Mount, read_fstab
 from hashelld.io.boot.servers import Start
-from hashelld.model.agents.units import UNIT_PATH, path_of_unit, unit_files, unit_of_path
+from hashelld.model.agents.units import UNIT_PATH, UNIT_SUFFIXES, path_of_unit, unit_files, unit_of_path
+from hashelld.model.option import parse_boolean
 
 
 GENERATED: Final = "/run/systemd/generator"
+EARLY: Final = f"{GENERATED}.early"
+GUARD_DROP_IN: Final = "~hashell-guard.conf"
+"""It sorts last, so that no other drop-in can reset its condition."""
+SYSTEMD_RUNS: Final = "/run/systemd/system"
 LINKED: Final = ("wants", "requires", "upholds")
-_LASTING: Final = tuple(one for one in UNIT_PATH if not one.startswith("/run/") or one == GENERATED)
+_LASTING: Final = tuple(one for one in UNIT_PATH if not one.startswith("/run/") or one in (GENERATED, EARLY))
 """The rest of /run is gone after a boot, or is made of init scripts."""
 _PREFIXES: Final = "-@:+!"
 _UNQUOTED: Final = re.compile(r"^(\w+)=([^\"'\n]*)$", re.MULTILINE)
@@ -45,6 +50,14 @@ class Unit(NamedTuple):
     def value(self, setting: str) -> str:
         """The last one, which counts."""
         return "".join(self.values(setting)[-1:])
+
+    def flag(self, setting: str) -> bool | None:
+        """None if it is not set."""
+        return parse_boolean(self.value(setting))
+
+    def words(self, setting: str) -> list[str]:
+        """Those of all its values."""
+        return " ".join(self.values(setting)).split()
 
     @property
     def mount(self) -> Mount | None:
@@ -98,6 +111,29 @@ class Units:
                 found.setdefault(f"{self._own_name(name)}.{suffix}", []).extend(paths)
         return found
 
+    @cached_property
+    def all(self) -> list[Unit]:
+        """Those with a file, a script or a line of their own, and Debian's instances of PostgreSQL."""
+        names = [name for name in self._entries if name.endswith(UNIT_SUFFIXES) and unit_files(name)]
+        names += [*self.fstab, *self.postgresql, *(f"{name}.service" for name in self._machine.names(INIT_DIR))]
+        return list({unit.name: unit for unit in map(self.get, names)}.values())
+
+    @cached_property
+    def postgresql(self) -> dict[str, str]:
+        """The units of the servers below /etc/postgresql, with their folders."""
+        found = {}
+        for version in self._machine.names("/etc/postgresql"):
+            for cluster in self._machine.names(f"/etc/postgresql/{version}"):
+                folder = f"/etc/postgresql/{version}/{cluster}"
+                if self._machine.status(f"{folder}/postgresql.conf") is not None:
+                    found[f"postgresql@{version}-{cluster}.service"] = folder
+        return found
+
+    @property
+    def devices(self) -> list[str]:
+        """Those that start a unit when they appear."""
+        return [name.rpartition(".")[0] for name in self._folders if name.endswith(".device.wants")]
+
     def is_link(self, name: str) -> bool:
         """Does the unit have this name only through a link in /etc? `systemctl disable` removes such links."""
         path = self._file(name)
@@ -123,7 +159,8 @@ class Units:
 
     def _read_start(self, unit: Unit) -> Start:
         """Of several lines, the last starts its server. Those before and after may try that server, so few count."""
-        reader = Reader(self._machine, {"USER": unit.value("User")} if unit.value("User") else {})
+        given = {"USER": unit.value("User"), "STATE_DIRECTORY": unit.value("StateDirectory")}
+        reader = Reader(self._machine, {name: value for name, value in given.items() if value})
         reader.assign("\n".join(unit.values("Environment")))
         for file in (one.lstrip("-") for one in unit.values("EnvironmentFile")):
             if not file.startswith("/run/"):
@@ -132,7 +169,7 @@ class Units:
         commands = [one for line in reversed(lines) for one in reader.commands(line, is_main=line == lines[-1])]
         for line in (one.lstrip(_PREFIXES) for one in unit.values("ExecStartPre") + unit.values("ExecStartPost")):
             around = reader.commands(line, is_main=False)
-            commands += (one for one in around if posixpath.basename(one.words[0]) in ("mount", "systemctl"))
+            commands += (one for one in around if posixpath.basename(one.words[0]) == "mount")
         return Start(commands, variables, unit.value("WorkingDirectory").lstrip("-"), unit.name)
 
     def _file(self, name: str) -> str:
@@ -155,6 +192,7 @@ class Units:
         if machine.real(file) == "/dev/null":
             return Unit(name, is_masked=True)
         drop_ins = {posixpath.basename(path): path for path in reversed(list(self.entries(Unit(name), "d")))}
+        drop_ins.pop(GUARD_DROP_IN, None)
         files = (file, *(path for entry, path in sorted(drop_ins.items()) if entry.endswith(".conf")))
         return Unit(name, file, self._settings(name, files))
 

@@ -1,5 +1,7 @@
 """Follows a boot from its targets to all that it starts, and notes for each unit how to keep it from that.
 
+It follows links and dependencies, but no script that calls systemctl: the guard stops those starts.
+
 Generators make links for fstab, init scripts, rc.local and Debian's PostgreSQL. Those links are out of date until
 systemd reloads, so their sources are read instead.
 """
@@ -15,9 +17,8 @@ from typing import Final
 from hashelld.agents.lsb import INIT_DIR
 from hashelld.agents.needs import Starter
 from hashelld.io.boot.machine import Machine
-from hashelld.io.boot.mounts import FSTAB, Mount, mounted_by
-from hashelld.io.boot.units import GENERATED, LINKED, Unit, Units, of_script
-from hashelld.model.agents.units import unit_name, unit_of_path
+from hashelld.io.boot.mounts import FSTAB, Mount
+from hashelld.io.boot.units import GENERATED, LINKED, SYSTEMD_RUNS, Unit, Units, of_script
 
 
 _TARGETS: Final = (
@@ -27,7 +28,6 @@ _TARGETS: Final = (
 _READ_FROM_SOURCE: Final = re.compile(r"postgresql@.*|rc-local\.service")
 _RUN_LEVELS: Final = tuple(f"{folder}/rc{level}.d" for folder in ("/etc", "/etc/rc.d") for level in "S2345")
 _NEEDS_UNITS: Final = ("Wants", "Requires", "BindsTo", "Upholds")
-_NEEDS_PATHS: Final = ("RequiresMountsFor", "WantsMountsFor", "WorkingDirectory", "RootDirectory")
 _UNITS_TRIED_MAX: Final = 10_000
 """A template may want ever new instances of itself."""
 _OF_CLUSTER: Final = ("hashelld.service", "pacemaker.service", "corosync.service")
@@ -40,7 +40,7 @@ class Walk:
 
     def __init__(self, machine: Machine, units: Units) -> None:
         self._machine, self._units = machine, units
-        self.has_systemd = machine.status("/run/systemd/system") is not None
+        self.has_systemd = machine.status(SYSTEMD_RUNS) is not None
         self.started: dict[str, tuple[Unit, Starter]] = {}
         """By name, each unit that a boot starts. What was enabled by itself comes before what others need."""
         self.without_systemd: set[str] = set()
@@ -52,7 +52,7 @@ class Walk:
         if not self.has_systemd and self._machine.status("/etc/inittab") is not None:
             self._add(self._scripts())
         self.without_systemd.update(self.started)
-        for unit in (self._units.get(f"{name}.target") for name in _TARGETS):
+        for unit in map(self._units.get, (*(f"{name}.target" for name in _TARGETS), *self._units.devices)):
             self.started[unit.name] = unit, Starter(unit.name, unit.file, "")
         if self.has_systemd:
             self._add(self._scripts())
@@ -107,34 +107,25 @@ class Walk:
 
     def _debian_postgresql(self) -> _Started:
         """Debian starts each server below /etc/postgresql whose start.conf does not forbid it."""
-        machine = self._machine
-        for version in machine.names("/etc/postgresql"):
-            for cluster in machine.names(f"/etc/postgresql/{version}"):
-                folder, name = f"/etc/postgresql/{version}/{cluster}", f"postgresql@{version}-{cluster}.service"
-                words = re.sub(r"#.*", "", machine.text(f"{folder}/start.conf")).split()
-                is_auto = words == ["auto"] or machine.status(f"{folder}/start.conf") is None
-                if is_auto and machine.status(f"{folder}/postgresql.conf") is not None:
-                    mend = f"run echo manual >{quote(f'{folder}/start.conf')}"
-                    yield self._units.get(name), Starter(name, f"{GENERATED}/postgresql.service.wants/{name}", mend)
+        for name, folder in self._units.postgresql.items():
+            file = f"{folder}/start.conf"
+            words = re.sub(r"#.*", "", self._machine.text(file)).split()
+            if words == ["auto"] or self._machine.status(file) is None:
+                link = f"{GENERATED}/postgresql.service.wants/{name}"
+                yield self._units.get(name), Starter(name, link, f"run echo manual >{quote(file)}")
 
     def _needed(self, unit: Unit, starter: Starter) -> _Started:
         """Disabling these would not help: another unit starts them."""
         if unit.triggered:
             yield self._units.get(unit.triggered), starter
-        for setting in (*_NEEDS_UNITS, *_NEEDS_PATHS):
+        for setting in _NEEDS_UNITS:
             for word, file in ((word, file) for text, file in unit.settings.get(setting, ()) for word in text.split()):
-                mend = _or_disable(unit, starter, f"remove {word} from {setting}= in {file}")
-                for one in self._existing(_mounts_for(word) if setting in _NEEDS_PATHS else [word]):
+                mend, one = (
+                    _or_disable(unit, starter, f"remove {word} from {setting}= in {file}"),
+                    self._units.get(word),
+                )
+                if one.file or one.line:
                     yield one, Starter(unit.name, "that dependency", mend)
-        if unit.mount:
-            for word in unit.mount.needs:
-                yield from ((one, starter) for one in self._existing(_mounts_for(word) if "/" in word else [word]))
-        for command in self._units.start(unit).commands:
-            for name in _started_by(command.words):
-                yield self._units.get(unit_name(name)), starter
-
-    def _existing(self, names: list[str]) -> Iterator[Unit]:
-        return (one for one in map(self._units.get, names) if one.file or one.line)
 
 
 def _is_read_from_source(unit: Unit) -> bool:
@@ -154,20 +145,3 @@ def _or_disable(unit: Unit, starter: Starter, mend: str) -> str:
     """What a unit draws in also stays off if the unit does."""
     may_stay_off = starter.name == unit.name and unit.name not in _OF_CLUSTER and starter.mend.startswith("run ")
     return f"{mend}, or {starter.mend}" if may_stay_off else mend
-
-
-def _mounts_for(path: str) -> list[str]:
-    parts = path.strip("\"'").split("/")[:16]
-    return [unit_of_path("/".join(parts[:end])) for end in range(2, len(parts) + 1)]
-
-
-def _started_by(words: tuple[str, ...]) -> list[str]:
-    """The units that a command starts."""
-    program, rest = posixpath.basename(words[0]), [word for word in words[1:] if not word.startswith("-")]
-    if program == "systemctl" and rest[:1] in (["start"], ["restart"]):
-        return rest[1:]
-    if program in ("service", "invoke-rc.d") and rest[1:] in (["start"], ["restart"]):
-        return rest[:1]
-    if (mount := mounted_by(words)) and mount.source == mount.folder:
-        return [unit_of_path(mount.folder)]
-    return [program] if posixpath.dirname(words[0]) == INIT_DIR and rest in (["start"], ["restart"]) else []

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
+from hashelld.io.boot.guard import Generator, Permits, can_guard
 from hashelld.io.boot.starters import BootWatch
 from hashelld.io.clock import Clock
 from hashelld.io.self_check.disks import DiskReader
@@ -33,7 +34,8 @@ DISKS_TOLD_MAX: Final = 9
 class Checker:
     """The looks at this machine. With a stand-in for all agents, as in the demo, only secrets are needed.
 
-    A cluster on loopback addresses is a trial on one machine, and asks no network: `is_in_network` is false.
+    A cluster on loopback addresses is a trial on one machine, so it asks no network and guards no unit:
+    `is_in_network` is false.
     """
 
     def __init__(
@@ -52,6 +54,8 @@ class Checker:
         self._interfaces = Interfaces(is_in_network=self._is_in_network)
         self._duplicates: Repeated[dict[Identity, tuple[str, ...]]] | None = None
         self._boot = BootWatch()
+        self.permits = Permits() if self._is_in_network and can_guard() else None
+        self._generator = None if self.permits is None else Generator(clock, self.permits)
         self._asked: CheckMachine | None = None
         self._told: MachineChecked | None = None
         self._needs = Repeated(clock, self._look, self._interfaces.close, wake)
@@ -66,6 +70,7 @@ class Checker:
         self._disks = {path: before.pop(path) if path in before else self._watch(path) for path in paths}
         for unused in before.values():
             unused.close()
+        self._lift(asked)
         self._needs.hurry()
         if asked.addresses and self._is_in_network and self._duplicates is None:
             asker = Duplicates()
@@ -116,6 +121,22 @@ class Checker:
         assert self._asked is not None
         return asker.look(self._asked.addresses)
 
+    def _lift(self, asked: CheckMachine) -> None:
+        """It needs no look, so a start by hand may follow a maintenance or a delete at once."""
+        if self.permits and self._generator and self._generator.has_booted:
+            self.permits.follow(guarding=asked.guarding)
+
+    def _guard(self, asked: CheckMachine) -> frozenset[str]:
+        """Bring the guard up to date, and return its units."""
+        generator = self._generator
+        if generator is None:
+            return frozenset()
+        if asked.guarding is not None and not generator.has_booted and generator.look_at_boot():
+            self._lift(self._asked or asked)
+        if asked.guarding is not None and generator.has_booted:
+            generator.write(self._boot.guards(asked.services, asked.guarding))
+        return generator.in_force
+
     def _look(self) -> MachineChecked:
         asked = self._asked
         assert asked is not None
@@ -126,7 +147,7 @@ class Checker:
             flaws,
             (),
             disk_flaw=of_disk,
-            enabled=self._boot.starters(asked.services),
+            enabled=self._boot.starters(asked.services, self._guard(asked)),
             running=self._files.running(asked.needs),
             hardware=self._interfaces.hardware,
             unmounted=self._files.unmounted(asked.needs),

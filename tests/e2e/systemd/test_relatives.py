@@ -168,17 +168,6 @@ def test_what_the_machine_starts_or_systemd_stops_is_no_flaw(lab: HashelldLab):
     assert not any(is_active(lab, "node1", unit) for unit in ("unneeded", "bound"))
 
 
-def test_an_enabled_socket_is_disabled(lab: HashelldLab):
-    drop_in(lab, "listening.socket", "[Unit]\nPartOf=listening.service\n")
-    everywhere(lab, "systemctl enable --now listening.socket")
-    warnings = add(lab, "listening")
-    assert kinds(warnings) == ["at-boot"]
-    everywhere(lab, re.findall(r"run (.*) on all nodes", warnings)[0])
-    lab.run("node2", "systemctl", "stop", "listening.socket").ok()
-    assert deep(lab) == []
-    assert [is_active(lab, node, "listening.socket") for node in lab.names] == [True, False]
-
-
 def kill(lab: HashelldLab, unit: str) -> None:
     lab.run("node1", "systemctl", "kill", "--signal=KILL", unit).ok()
 

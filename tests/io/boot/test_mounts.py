@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from hashelld.model.agents.units import path_of_unit, unit_of_path
-from tests.io.boot.trees import OWN, PACKAGED, Tree, service
+from tests.io.boot.trees import OWN, Tree, service
 from tests.labs.waiting import wait_until
 
 
@@ -41,8 +41,7 @@ def test_the_device_counts_at_any_mount_point(disks: Tree, device: str, source: 
         ("/dev/vg-1/data", "/dev/mapper/vg--1-data /mnt xfs", True),
         ("/dev/mapper/vg-data", "/dev/vg/data /mnt xfs", True),
         ("/dev/vg/data", "/dev/vg/home /mnt xfs", False),
-        ("nas:/export/a", "nas:/export/a/ /mnt nfs _netdev", True),
-        ("nas:/export/a", "nas:/export/b /mnt nfs", False),
+        ("nas:/export/a", "nas:/export/a/ /mnt nfs _netdev", False),
         ("tmpfs", "tmpfs /mnt tmpfs", False),
         ("/dev/sdb1", "/dev/sdb1 /srv/shared ext4 noauto 0 0", False),
         ("/dev/sdb1", "/dev/sdb1 /srv/shared ext4 defaults,noauto\r", False),
@@ -85,36 +84,11 @@ def test_a_mount_unit_and_its_automount(disks: Tree) -> None:
     )
 
 
-def test_noauto_does_not_hold_against_a_unit_or_a_script_that_asks_for_the_mount(tree: Tree) -> None:
+def test_noauto_does_not_hold_against_a_script_that_asks_for_the_mount(tree: Tree) -> None:
     tree.write("/etc/fstab", "/dev/sdb1 /srv/shared ext4 noauto 0 0\n")
     for line in ("mount /srv/shared", "mount -t ext4 /dev/sdb1 /mnt"):
         tree.write("/etc/rc.local", f"#!/bin/sh\n{line}\n")
         assert tree.mends(FS) == ["remove its start from /etc/rc.local"]
-    tree.path("/etc/rc.local").unlink()
-    tree.enable("backup.service", "RequiresMountsFor=/srv/shared/dumps")
-    edit = "remove /srv/shared/dumps from RequiresMountsFor= in /lib/systemd/system/backup.service"
-    assert [mend.replace(PACKAGED, "/lib/systemd/system") for mend in tree.mends(FS)] == [
-        f"{edit}, or run systemctl disable backup.service"
-    ]
-
-
-@pytest.mark.parametrize(
-    ("line", "is_mounted"),
-    [
-        ("/dev/sdc /srv/shared/logs ext4 defaults", True),
-        ("/srv/shared/www /var/www none bind", True),
-        ("/dev/sdc /mnt ext4 x-systemd.requires=/srv/shared", True),
-        ("/dev/sdc /mnt ext4 x-systemd.requires=srv-shared.mount", True),
-        ("/dev/sdc /mnt ext4 x-systemd.requires-mounts-for=/srv/shared/a", True),
-        ("/dev/sdc /mnt ext4 x-systemd.after=/srv/shared", False),
-        ("/srv/shared/www /var/www none bind,noauto", False),
-        ("/dev/sdc /srv ext4 defaults", False),
-    ],
-)
-def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, line: str, is_mounted: bool) -> None:
-    tree.write("/etc/fstab", f"/dev/sdb1 /srv/shared ext4 noauto 0 0\n{line}\n")
-    starters = [f"the mount of {line.split()[0]} in /etc/fstab"] if is_mounted else []
-    assert [one.name for one in tree.starters(FS)] == starters
 
 
 @pytest.mark.parametrize(
@@ -125,7 +99,6 @@ def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, li
         ("ExecStart=/bin/mount /dev/sdb1", True),
         (f"ExecStart=/bin/mount -U {UUID} /mnt", True),
         ("ExecStartPre=-/bin/mount -o ro /mnt\nExecStart=/opt/app", True),
-        ("ExecStart=/opt/app\nExecStartPost=/bin/systemctl start mnt.mount", True),
         ("ExecStart=/bin/mount -o remount,ro /srv/shared", False),
         ("ExecStart=/bin/mount -a", False),
     ],
@@ -134,12 +107,6 @@ def test_a_unit_runs_mount(disks: Tree, setting: str, is_mounted: bool) -> None:
     disks.write("/etc/fstab", "/dev/sdb1 /mnt ext4 noauto 0 0\n")
     disks.enable("app.service", setting)
     assert disks.mends(FS) == (["run systemctl disable app.service"] if is_mounted else [])
-
-
-def test_a_unit_needs_the_mount_of_its_working_directory(tree: Tree) -> None:
-    tree.write("/etc/fstab", "/dev/sdb1 /srv/shared ext4 noauto 0 0\n")
-    tree.enable("app.service", "WorkingDirectory=/srv/shared/app")
-    assert [one.name for one in tree.starters(FS)] == ["app.service"]
 
 
 def test_a_mount_that_another_generator_makes_counts(tree: Tree) -> None:

@@ -288,10 +288,9 @@ def test_without_systemd_only_init_scripts_count_and_in_a_container_nothing_does
 
 @pytest.mark.parametrize(
     "line",
-    [f"su postgres -c 'pg_ctl -D {DATA} start' &", "systemctl start --no-block db", "service db start", "/opt/up"],
+    [f"su postgres -c 'pg_ctl -D {DATA} start' &", "timeout 300 /opt/up", "/opt/up"],
 )
 def test_rc_local_starts_a_server_in_many_ways(tree: Tree, line: str) -> None:
-    tree.write(f"{PACKAGED}/db.service", RPM.format(DATA))
     tree.write("/opt/up", f'#!/usr/bin/env bash\nexport PGDATA={DATA}\n/opt/up\nnohup postgres -D "$PGDATA"\n')
     tree.write("/etc/rc.local", f"#!/bin/sh -e\n{line}\nexit 0\n")
     assert tree.mends(PGSQL) == ["remove its start from /etc/rc.local"]
@@ -305,6 +304,8 @@ def test_libvirt_starts_a_guest(tree: Tree) -> None:
     assert tree.mends("VirtualDomain config=/etc/guests/a.xml") == []
     tree.link("/etc/libvirt/qemu/autostart/mail.xml", "/etc/libvirt/qemu/mail.xml")
     assert tree.mends("VirtualDomain config=/etc/guests/a.xml") == ["run virsh autostart --disable mail"]
+    tree.link("/etc/libvirt/libxl/autostart/b.xml", "/etc/libvirt/qemu/mail.xml")
+    assert tree.mends("VirtualDomain config=/etc/guests/b.xml") == ["run virsh -c xen:///system autostart --disable b"]
 
 
 @pytest.fixture

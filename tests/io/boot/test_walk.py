@@ -12,6 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from hashelld.agents.needs import Guarding
 from hashelld.io.boot.machine import Machine
 from tests.io.boot.trees import OWN, PACKAGED, Tree, service
 
@@ -92,21 +93,18 @@ def test_nobody_is_advised_to_disable_the_cluster(tree: Tree) -> None:
     assert tree.mends("systemd:app") == [f"remove app.service from Wants= in {PACKAGED}/hashelld.service"]
 
 
-@pytest.mark.parametrize(
-    ("script", "starts"),
-    [
-        ("systemctl is-active app && systemctl restart app", False),
-        ("/bin/systemctl -q is-active app.service >/dev/null 2>&1 && /bin/systemctl restart app.service", False),
-        ("renew; if systemctl is-active --quiet app; then systemctl restart app; fi", False),
-        ("systemctl is-active app || systemctl restart app", True),
-        ("if ! systemctl is-active app; then systemctl restart app; fi", True),
-        ("systemctl is-active db && systemctl restart app", True),
-    ],
-)
-def test_a_restart_of_what_is_active_starts_nothing(tree: Tree, script: str, *, starts: bool) -> None:
+def test_a_backup_that_restarts_a_unit_raises_no_alarm(tree: Tree) -> None:
     tree.write(f"{PACKAGED}/app.service", APP)
-    tree.enable("renew.service", f"ExecStart=/bin/sh -c '{script}'")
-    assert tree.mends("systemd:app") == (["run systemctl disable renew.service"] if starts else [])
+    tree.write("/opt/backup", "#!/bin/sh\nsystemctl is-active app || exit 0\nsystemctl stop app\nsystemctl start app\n")
+    tree.enable("backup.service", "ExecStart=/opt/backup")
+    assert tree.mends("systemd:app") == []
+
+
+@pytest.mark.parametrize("by", ["cloud-init.target", "sys-subsystem-net-devices-eth0.device"])
+def test_a_device_and_the_target_of_an_early_generator_start_units_too(tree: Tree, by: str) -> None:
+    tree.link("/run/systemd/generator.early/multi-user.target.wants/cloud-init.target", f"{PACKAGED}/cloud-init.target")
+    tree.enable("app.service", APP, by)
+    assert tree.mends("systemd:app") == ["run systemctl disable app.service"]
 
 
 def test_a_socket_or_a_timer_starts_its_service(tree: Tree) -> None:
@@ -224,3 +222,4 @@ def test_no_text_breaks_the_look(text: str) -> None:
         agents = ("systemd:a", "Process", "Filesystem", "pgsql", "VirtualDomain", "lsb:b")
         services = [service(agent)._replace(parameters=named) for agent in agents]
         assert services[0] in tree.watch.starters(services)
+        assert "a.service" in tree.watch.guards(services, Guarding(dict.fromkeys(services, ("key",))))

@@ -5,7 +5,8 @@ from __future__ import annotations
 import shlex
 from pathlib import Path
 
-from hashelld.agents.needs import Service, Starter
+from hashelld.agents.needs import Guarding, Service, Starter, guard_key
+from hashelld.io.boot.guarded import Guard
 from hashelld.io.boot.starters import BootWatch
 from hashelld.model.resource import Agent
 
@@ -44,6 +45,15 @@ class Tree:
     def starters(self, resource: str) -> tuple[Starter, ...]:
         one = service(resource)
         return self.watch.starters((one,)).get(one, ())
+
+    def guards(self, *resources: str, are_clones: bool = False) -> dict[str, Guard]:
+        keys = {one: (guard_key("resource", one.agent),) for one in map(service, resources)}
+        return self.watch.guards(tuple(keys), Guarding(keys, frozenset(keys if are_clones else ())))
+
+    def unguarded(self, resource: str) -> list[str]:
+        """What a boot starts in spite of the guard."""
+        one, guarded = service(resource), frozenset(unit for unit, guard in self.guards(resource).items() if guard.keys)
+        return [starter.name for starter in self.watch.starters((one,), guarded).get(one, ())]
 
     def mends(self, resource: str) -> list[str]:
         return [one.mend for one in self.starters(resource)]

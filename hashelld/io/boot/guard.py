@@ -1,0 +1,223 @@
+"""Tells systemd that only the cluster starts the units of resources.
+
+A generator in /etc gives each guarded unit a condition: a file in /run, its permit, has to exist. So a boot begins
+without any. The daemon makes the permits of a resource before its start, and removes them after its stop.
+
+A generator, unlike plain drop-ins, can notice that hashell has been removed or downgraded, and then guards nothing.
+"""
+
+from __future__ import annotations
+
+import os
+import threading
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+from shlex import join, quote
+from typing import Final
+
+import msgspec
+
+from hashelld.agents.needs import Guarding, guard_key
+from hashelld.io.boot.guarded import Guard
+from hashelld.io.boot.machine import Machine
+from hashelld.io.boot.programs import output_of
+from hashelld.io.boot.units import EARLY, GUARD_DROP_IN, SYSTEMD_RUNS
+from hashelld.io.clock import Clock
+from hashelld.io.stored.files import sync_directory
+from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.resource import Agent
+from hashelld.wire.undecodable import UNDECODABLE
+
+
+GENERATOR: Final = Path("/etc/systemd/system-generators/hashell-guard")
+_PERMIT: Final = "/run/hashell-guard.touch-this-to-start."
+"""systemd shows the path for a skipped start, so it says what to do. No folder has to exist for it."""
+_NAME_LENGTH: Final = 200
+_REQUIRED_BY_BOOT: Final = ("local-fs.target.requires", "remote-fs.target.requires")
+_LIST: Final = "# The units, each with its resources: "
+_SYSTEMCTL_S: Final = 90
+"""It only ends the process. systemd gives its generators as long."""
+_BOOT_MS: Final = 300_000
+"""A boot that has not finished by then is stuck, and starts nothing more. No decision of the cluster depends on it."""
+
+_Keys = Mapping[str, frozenset[str]]
+"""`Guard.keys` by unit."""
+
+
+def can_guard() -> bool:
+    """Does systemd run, and may this process give it a generator?"""
+    return Path(SYSTEMD_RUNS).exists() and os.access(GENERATOR.parent.parent, os.W_OK)
+
+
+def guarded_units() -> frozenset[str]:
+    """The units that are guarded now, and at the next boot."""
+    return _in_force(_listed())
+
+
+def permit_of(unit: str) -> Path:
+    """The file that lets a guarded unit start."""
+    return Path(_PERMIT + unit.replace("\\", "_")[:_NAME_LENGTH])
+
+
+def generator_of(guards: Mapping[str, Guard], code: Path) -> str:
+    """The text of the generator. It does nothing once the file `code` is gone, unless its disk is not mounted yet."""
+    disk = next(folder for folder in code.parents if folder.is_mount())
+    listed = {unit: sorted(guard.keys) for unit, guard in sorted(guards.items()) if guard.keys}
+    lines = [
+        "#!/bin/sh",
+        "# Written by hashelld, so that only the cluster starts its resources: see hashell-services(7).",
+        _LIST + msgspec.json.encode(listed).decode(),
+        f"if [ ! -e {quote(str(code))} ] && mountpoint -q {quote(str(disk))}; then exit 0; fi",
+        'cd "$2" || exit',
+        join(["mkdir", "-p", "--", *_REQUIRED_BY_BOOT, *(f"{unit}.d" for unit in sorted(guards))]),
+    ]
+    for unit, guard in sorted(guards.items()):
+        lines.append(f"printf '%s\\n' {join(_settings(unit, guard))} >{quote(f'{unit}.d/{GUARD_DROP_IN}')}")
+        if unit.endswith(".mount"):  # Otherwise the boot would wait for a device that only the active node has.
+            lines += (join(["ln", "-s", "/dev/null", f"{folder}/{unit}"]) for folder in _REQUIRED_BY_BOOT)
+    return "\n".join([*lines, ""])
+
+
+def _settings(unit: str, guard: Guard) -> Iterator[str]:
+    yield from ("[Unit]", "Documentation=man:hashell-services(7)")
+    if guard.keys:
+        yield f"ConditionPathExists={permit_of(unit)}"
+    yield from (f"ConditionPathIsMountPoint={folder.replace('%', '%%')}" for folder in sorted(guard.mounted))
+    yield from (f"Wants={socket}" for socket in sorted(guard.sockets))
+    if guard.part_of:
+        yield f"PartOf={guard.part_of}"
+
+
+class Permits:
+    """Makes and removes the permits. /run is in memory, so the loop may call this."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._running: dict[ResourceId, str] = {}
+        """The key of each instance that may be active on this node."""
+        self._instances: dict[str, set[ResourceId]] = {}
+        self._keys: _Keys = {}
+        self._units: dict[str, list[str]] = {}
+        self._held: frozenset[str] | None = None
+        """The keys whose units need the cluster's start. None: all, because that is not known yet."""
+        self._index(_listed())
+
+    def note(self, resource: ResourceId, agent: Agent | None) -> None:
+        """An instance is about to start, or has been found. Without an agent: it has stopped."""
+        with self._lock:
+            before = self._running.pop(resource, "")
+            self._instances.get(before, set()).discard(resource)
+            key = ""
+            if agent is not None:
+                key = self._running[resource] = guard_key(without_number(resource), agent)
+                self._instances.setdefault(key, set()).add(resource)
+            if key != before:
+                self._settle((*self._units.get(before, ()), *self._units.get(key, ())))
+
+    def follow(self, keys: _Keys | None = None, guarding: Guarding | None = None) -> None:
+        """Take other units, or other resources. A deleted one is not held, although systemd may still guard it."""
+        with self._lock:
+            before = self._keys, self._held
+            if keys is not None and keys != self._keys:
+                for unit in self._keys.keys() - keys.keys():
+                    _set_permit(unit, is_given=False)
+                self._index(keys)
+            if guarding is not None:
+                self._held = frozenset(key for each in guarding.keys.values() for key in each) - guarding.lifted
+            if before != (self._keys, self._held):
+                self._settle(self._keys)
+
+    def _index(self, keys: _Keys) -> None:
+        self._keys, self._units = keys, {}
+        for unit, each in keys.items():
+            for key in {unit, *each}:  # Until the next look, a new resource's unit may be listed under another.
+                self._units.setdefault(key, []).append(unit)
+
+    def _settle(self, units: Iterable[str]) -> None:
+        for unit in units:
+            keys = self._keys[unit]
+            is_lifted = self._held is not None and self._held.isdisjoint(keys)
+            _set_permit(unit, is_given=is_lifted or any(map(self._instances.get, {unit, *keys})))
+
+
+class Generator:
+    """Keeps the generator up to date. It waits for the disk and for systemd, so only a thread may use it."""
+
+    def __init__(self, clock: Clock, permits: Permits) -> None:
+        self._clock, self._permits = clock, permits
+        self._boot_ends_ms = clock.now() + _BOOT_MS
+        self.has_booted = False
+        self._guards: Mapping[str, Guard] | None = None
+        self._text = ""
+        self._keys = _listed()
+        self._is_reload_due = False
+        self.in_force = _in_force(self._keys)
+        """The units that systemd guards."""
+
+    def look_at_boot(self) -> bool:
+        """Set and return `has_booted`. While starts of the boot are still queued, no guard may be lifted."""
+        said = output_of(Machine(), ("systemctl", "is-system-running"), _SYSTEMCTL_S) or ""
+        self.has_booted = said.strip() in ("running", "degraded") or self._clock.now() > self._boot_ends_ms
+        return self.has_booted
+
+    def write(self, guards: Mapping[str, Guard]) -> None:
+        """Put these guards into force. If that fails, `in_force` lacks their units."""
+        if guards is not self._guards:
+            self._guards, self._text = guards, generator_of(guards, Path(__file__).resolve()) if guards else ""
+        with suppress(OSError, ValueError):
+            if self._text != _read():
+                keys = {unit: frozenset(guard.keys) for unit, guard in guards.items() if guard.keys}
+                self._permits.follow({**self._keys, **keys})
+                _replace(self._text)
+                self._keys, self._is_reload_due = keys, True
+        # A reload during an update of hashell may have dropped the guards. One that has not helped is not repeated.
+        has_lost = not self.in_force <= _in_force(self._keys)
+        if self._is_reload_due or has_lost:
+            self._is_reload_due = output_of(Machine(), ("systemctl", "daemon-reload"), _SYSTEMCTL_S) != ""
+            self._permits.follow(self._keys)
+        self.in_force = _in_force(self._keys)
+
+
+def _set_permit(unit: str, *, is_given: bool) -> None:
+    """If that fails, so does the start, and systemd names the condition."""
+    with suppress(OSError, ValueError):
+        if is_given:
+            permit_of(unit).touch()
+        else:
+            permit_of(unit).unlink()
+
+
+def _in_force(keys: _Keys) -> frozenset[str]:
+    return frozenset(unit for unit in keys if os.access(f"{EARLY}/{unit}.d/{GUARD_DROP_IN}", os.F_OK))
+
+
+def _read() -> str:
+    try:
+        return GENERATOR.read_text(errors="replace")
+    except OSError:
+        return ""
+
+
+def _listed() -> _Keys:
+    """What the generator says of itself. A daemon needs it for its first starts, before it has looked at any unit."""
+    try:
+        return msgspec.json.decode(_read().partition(_LIST)[2].partition("\n")[0], type=dict[str, frozenset[str]])
+    except UNDECODABLE:
+        return {}
+
+
+def _replace(text: str) -> None:
+    """It must survive a fencing. systemd does not run a file whose name begins with a dot."""
+    if text:
+        GENERATOR.parent.mkdir(mode=0o755, exist_ok=True)
+        fresh = GENERATOR.with_name(f".{GENERATOR.name}.new")
+        with fresh.open("w") as file:
+            file.write(text)
+            file.flush()
+            os.fchmod(file.fileno(), 0o755)
+            os.fsync(file.fileno())
+        fresh.replace(GENERATOR)
+    else:
+        GENERATOR.unlink()
+    sync_directory(GENERATOR.parent)
