@@ -103,7 +103,13 @@ def perform(
     call = session.programs.agent_call(agent, operation, resource, parameters)
     if call is None:
         raise Refused(f"{agent} cannot be run by hand on this machine.")
-    ended = (session.probes if operation in CHECKS else session.programs).run_agent(call)
+    if operation in CHECKS:
+        ended = session.probes.run_agent(call)
+    else:
+        from hashelld.io.boot.guard import permitted
+
+        with permitted(resource, agent):
+            ended = session.programs.run_agent(call)
     return ended.code, cause_of(agent, ended)
 
 

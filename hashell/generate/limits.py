@@ -109,8 +109,8 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "Planning fails."),
     ),
     "Status": (
-        Limit("hashelld.io.boot.machine.BYTES_MAX", "A unit, script or fstab that is checked for ENABLED",
-              "The rest is not read.", Unit.BYTES),
+        Limit("hashelld.io.boot.machine.BYTES_MAX", "A unit, script or fstab that is compared with resources",
+              "The rest is not read, nor more than 20,000 words of a unit's scripts.", Unit.BYTES),
         Limit("hashell.planning.failures.output.QUESTIONS_MAX",
               "Failed resources whose output `status` fetches, counted once for each node",
               "The others show only their exit reason; `resource why` has the output."),

@@ -11,7 +11,7 @@ from __future__ import annotations
 import os
 import threading
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from shlex import join, quote
 from typing import Final
@@ -58,6 +58,20 @@ def guarded_units() -> frozenset[str]:
 def permit_of(unit: str) -> Path:
     """The file that lets a guarded unit start."""
     return Path(_PERMIT + unit.replace("\\", "_")[:_NAME_LENGTH])
+
+
+@contextmanager
+def permitted(resource: str, agent: Agent) -> Iterator[None]:
+    """In this block, the units of a resource may start. It is for a person who runs its agent by hand."""
+    key = guard_key(resource, agent)
+    lacking = [unit for unit, keys in _listed().items() if key in keys and not permit_of(unit).exists()]
+    for unit in lacking:
+        _set_permit(unit, is_given=True)
+    try:
+        yield
+    finally:
+        for unit in lacking:
+            _set_permit(unit, is_given=False)
 
 
 def generator_of(guards: Mapping[str, Guard], code: Path) -> str:

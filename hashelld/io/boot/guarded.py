@@ -30,7 +30,7 @@ _NEEDS_PATHS: Final = {
 They are the "Implicit dependencies" of systemd.exec(5), systemd.socket(5), systemd.path(5) and systemd.mount(5).
 """
 _LEVELS_TRIED_MAX: Final = 16
-_LIFELINES: Final = frozenset({"hashelld.service", "ssh.service", "sshd.service", "dbus.service"})
+_LIFELINES: Final = frozenset({"hashelld.service", "ssh.service", "sshd.service", "dbus.service", "-.mount"})
 """Without these, the cluster could not start anything, or nobody could log in."""
 _OF_BOOT: Final = frozenset({"network.target", "network-pre.target", "network-online.target", "remote-fs-pre.target"})
 
@@ -51,15 +51,21 @@ class Guard(msgspec.Struct, omit_defaults=True):
 def guards_of(
     units: Units, among: Sequence[Unit], matches: Matches, started: Container[str], guarding: Guarding
 ) -> dict[str, Guard]:
-    """The guards by unit. `among` has all units, and `started` the names of those that a boot starts."""
+    """The guards by unit. `among` has all units, and `started` the names of those that a boot starts.
+
+    What runs on several nodes anyway is left alone if the boot needs it. A resource's own unit follows only it.
+    """
     guards: dict[str, Guard] = {}
     own: dict[str, Guard] = {}
+    required = {name for one in among if one.name in started for name in one.words("Requires") + one.words("BindsTo")}
     for service, keys in guarding.keys.items():
         name = own_unit(service.agent) and units.get(own_unit(service.agent)).name
         if name:
             own[name] = Guard(set(keys) | own.get(name, Guard()).keys)
         for match in matches.of(service):
-            if match.is_certain and _may_be_guarded(match.unit, is_shared=service in guarding.shared):
+            if not match.is_certain or match.unit.name in _LIFELINES:
+                continue
+            if service not in guarding.shared or not (match.unit.name in required or _is_of_boot(match.unit)):
                 guards.setdefault(match.unit.name, Guard()).keys.update(keys)
     guards |= {name: guard for name, guard in own.items() if name in guards}
     if guards:
@@ -68,13 +74,10 @@ def guards_of(
     return guards
 
 
-def _may_be_guarded(unit: Unit, *, is_shared: bool) -> bool:
-    """What runs on several nodes anyway is left alone if the boot, or other services, may depend on it."""
-    if unit.name in _LIFELINES or unit.name == "-.mount":
-        return False
+def _is_of_boot(unit: Unit) -> bool:
+    """May the rest of the boot rely on it without saying so?"""
     is_early = unit.flag("DefaultDependencies") is False
-    is_needed = is_early or unit.mount is not None or not _OF_BOOT.isdisjoint(unit.words("Before"))
-    return not (is_shared and is_needed)
+    return is_early or unit.mount is not None or not _OF_BOOT.isdisjoint(unit.words("Before"))
 
 
 def _add_triggers(guards: dict[str, Guard], among: Sequence[Unit], started: Container[str]) -> None:

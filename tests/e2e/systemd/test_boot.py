@@ -1,4 +1,4 @@
-"""What a boot would start without the cluster is reported, on hosts with systemd. The advice is followed as printed."""
+"""What a boot would start in spite of the guard is reported, on hosts with systemd. The advice is followed as printed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ DATA = "/var/lib/pgsql/15/data"
 RPM = f"""[Service]
 User=postgres
 Environment=PGDATA={DATA}/
-ExecStart=/usr/pgsql-15/bin/postmaster -D ${{PGDATA}}
+ExecStart=/bin/sh -c '/opt/other & /usr/pgsql-15/bin/pg_ctl -D ${{PGDATA}} start'
 [Install]
 WantedBy=multi-user.target
 """
@@ -61,7 +61,7 @@ def shown(lab: HashelldLab, line: str) -> str:
     [
         ("systemctl enable postgresql-15", "postgresql-15.service is enabled on node2, so a boot would start db there"),
         (
-            "echo /dev/sdb1 /mnt ext4 defaults 0 0 >>/etc/fstab",
+            "echo /dev/sdc1 /srv/shared ext4 defaults 0 0 >>/etc/fstab",
             "/etc/fstab is enabled on node2, so a boot would start disk-fs",
         ),
     ],
@@ -90,9 +90,11 @@ def test_the_deep_check_does_not_rely_on_the_last_report_of_a_daemon(lab: Hashel
         lab.run("node2", "systemctl", "kill", "--signal=CONT", "hashelld").ok()
 
 
-def test_a_recipe_with_data_is_refused_and_another_one_warns(lab: HashelldLab) -> None:
+def test_a_recipe_with_data_is_refused_unless_the_guard_will_help(lab: HashelldLab) -> None:
     told = "on node2: second.service is enabled, so a boot would start"
     refused = lab.shell("node1", "script", "run", "reports")
     assert (refused.code, told in refused.err, "systemctl disable second.service" in refused.err) == (1, True, True)
-    warned = lab.shell("node1", "script", "run", "service", "id=app", "unit=second", f"ip={FLOATING}", "--dry-run").ok()
-    assert told in warned.out + warned.err
+    guarded = lab.shell(
+        "node1", "script", "run", "service", "id=app", "unit=second", f"ip={FLOATING}", "--dry-run"
+    ).ok()
+    assert told not in guarded.out + guarded.err

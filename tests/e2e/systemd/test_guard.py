@@ -137,6 +137,8 @@ def test_unmanage_and_a_delete_lift_the_guard_for_good(lab: HashelldLab) -> None
     lab.shell("node1", "resource", "manage", "web", "--wait").ok()
     await_guard(lab, "node1", is_guarded=True)
     lab.shell("node1", "resource", "stop", "web", "--wait").ok()
+    assert "WRONG" not in lab.shell("node1", "--yes", "configure", "rsctest", "app").ok().out
+    assert not starts_by_hand(lab, "node1")
     lab.shell("node1", "configure", "delete", "home", "web", "app", "disk").ok()
     assert starts_by_hand(lab, "node1")
     await_guard(lab, "node1", is_guarded=False)

@@ -85,6 +85,7 @@ def test_the_own_unit_is_guarded_under_its_real_name_with_its_parts_and_sockets(
         ("haproxy.service", "ExecStart=/usr/sbin/haproxy", True, True),
         ("multipathd.service", "DefaultDependencies=no", True, False),
         ("wg.service", "Before=network.target", True, False),
+        ("docker.service", "ExecStart=/usr/bin/dockerd", True, False),
         ("home.mount", "What=nas:/home", True, False),
         ("ssh.service", "ExecStart=/usr/sbin/sshd", False, False),
     ],
@@ -93,6 +94,7 @@ def test_no_guard_stands_in_the_way_of_a_boot_or_a_login(
     tree: Tree, unit: str, text: str, *, as_single: bool, as_clone: bool
 ) -> None:
     tree.enable(unit, text)
+    tree.enable("wiki.service", "Requires=docker.service")
     assert (unit in tree.guards(f"systemd:{unit}")) is as_single
     assert (unit in tree.guards(f"systemd:{unit}", are_clones=True)) is as_clone
 
