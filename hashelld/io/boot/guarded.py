@@ -27,7 +27,7 @@ _NEEDS_PATHS: Final = {
 }
 """The settings whose paths make a unit require their mounts, each with the folder that it is relative to.
 
-They are the "Implicit dependencies" of systemd.exec(5), systemd.socket(5), systemd.path(5) and systemd.mount(5).
+They are the "Implicit dependencies" in the manual pages of systemd.
 """
 _LEVELS_TRIED_MAX: Final = 16
 _LIFELINES: Final = frozenset({"hashelld.service", "ssh.service", "sshd.service", "dbus.service", "-.mount"})

@@ -1,4 +1,4 @@
-"""What a boot would start in spite of the guard is reported, on hosts with systemd. The advice is followed as printed."""
+"""What a boot would start in spite of the guard is reported. The advice is followed as printed."""
 
 from __future__ import annotations
 
