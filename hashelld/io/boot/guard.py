@@ -19,6 +19,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.needs import Guarding, guard_key
+from hashelld.config.reading import content_of
 from hashelld.io.boot.guarded import Guard
 from hashelld.io.boot.machine import Machine
 from hashelld.io.boot.programs import output_of
@@ -208,7 +209,7 @@ def _in_force(keys: _Keys) -> frozenset[str]:
 
 def _read() -> str:
     try:
-        return GENERATOR.read_text(errors="replace")
+        return content_of(GENERATOR).decode(errors="replace")
     except OSError:
         return ""
 
