@@ -85,6 +85,9 @@ def test_other_texts_stay(text: str) -> None:
         "attrd_updater -U* -n db_password",
         "pcs alert recipient add a value=https://u:*@host",
         "configure location l a rule 1: db_password eq *",
+        "constraint location vip rule 'snmp_community eq *'",
+        "pcs constraint location vip rule '#uname ne a and (db_password eq string * )'",
+        "resource secret a set anything *",
         """configure xml '<primitive id="a"><nvpair name="password" value="*"/></primitive>'""",
     ],
 )

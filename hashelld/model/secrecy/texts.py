@@ -46,6 +46,11 @@ _TAG: Final = pattern(r"""<[\w-]+(?:\s+[\w:-]+\s*=\s*(?:\\?"[^"<]*(?:"|\Z)|'[^'<
 _ATTRIBUTE: Final = pattern(r"""([\w:-]+)(\s*=\s*)(\\?"|')(.*?)(\3|\Z)""", re.DOTALL)
 _WORD: Final = pattern(r"""(?:\$'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"?|'[^']*'?|\\.?|[^\s"'\\])+""", re.DOTALL)
 _PIECE: Final = pattern(r""""((?:\\.|[^"\\])*)"?|\$?'([^']*)'?|\\(.)""", re.DOTALL)
+_COMPARISON: Final = pattern(
+    r"""(?<![^\s(])(["']?([\w.#-]{1,200})["']?\s+(?:\w+:)?(?:eq|ne)\s+(?:(?:string|integer|number|version)\s+)?)"""
+    r"""("[^"]*"|'[^']*'|\S+)"""
+)
+"""`NAME eq VALUE` in a rule that is one quoted word."""
 _OPTION: Final = pattern(r"(--[\w-]+=?|-[qQVfmzAd]{0,4}[A-Za-z])(.*)", re.DOTALL)
 _KEY_FILE: Final = pattern(r"/(?:etc|home|opt|root|run|srv|tmp|usr|var)/|~/|\.\.?/|[\w./-]+\.(?:key|pem)\Z")
 _GIVES_VALUE: Final = pattern(r"(?:-\w*[vUB]|--(?:upd|attr-v|par|prop|val)[\w-]*=?)\Z")
@@ -208,11 +213,13 @@ def _masked_word(words: list[str], at: int, hide: Hide) -> str:
     """`NAME=VALUE`, `set NAME VALUE`, `set ID.NAME VALUE`, `--password VALUE`, and `NAME eq VALUE` in a rule."""
     word, last, before = words[at], words[at - 1] if at else "", words[at - 2] if at > 1 else ""
     if before == "set" and "=" not in last and "constraint" not in words[:3]:  # There, a set has resources.
-        return masked_value(last.rpartition(".")[2], word, hide)
+        is_stashed = words[at - 4 : at - 3] == ["secret"]  # resource secret ID set NAME VALUE
+        return masked_value("password" if is_stashed else last.rpartition(".")[2], word, hide)
     if last.rpartition(":")[2] in ("eq", "ne") and is_secret(before):
         return masked_value(before, word, hide)
     if last.startswith("--") and "=" not in last and is_secret(last) and not _is_key_file(last, word):
         return masked_value(last, word, hide)
+    word = _COMPARISON.sub(lambda found: found[1] + masked_value(found[2], found[3], hide), word)
     name, equals, value = word.partition("=")
     if _is_key_file(name, value):
         return word
