@@ -63,6 +63,7 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
         return Message(text=UNCHANGED, data={"changed": False})
     if not session.options.force:  # A configuration that was stored with such a name can be brought back.
         refuse_new_options(before.objects, cib.objects, " Use --force to keep it anyway.")
+    session.refuse_unstashing(before, cib.objects)
     session.drafts.change(cib, session.command_line)
     if origin is not None:
         session.drafts.places |= origin.places()

@@ -54,6 +54,8 @@ class Running(msgspec.Struct, Generic[S], kw_only=True):
     """The status before the commit, if its effect is waited for."""
     committed: Version | None = None
     """The last version that it has committed, unless it has waited for that one."""
+    may_unstash: bool = False
+    """It may replace `secret:NAME` by a value: that is its purpose, or it goes back to an earlier configuration."""
     has_waited: bool = False
     """Has it waited until the cluster had carried out its change?"""
     stages: tuple[Stage, ...] = ()

@@ -422,10 +422,18 @@ class Session:
         """Apply edits to the draft, as one step for `undo`."""
         after = edited(self.draft.cib, edits)
         refuse_stars(self.draft.cib, _put(edits))
+        self.refuse_unstashing(self.draft.cib, _put(edits))
         refuse_new_options(self.draft.cib.objects, after.objects)
         if self.drafts.script_line is not None:
             self.drafts.places |= dict.fromkeys(touched(edits), self.drafts.script_line)
         return self.drafts.change(after, self.command_line)
+
+    def refuse_unstashing(self, before: Cib, objects: tuple[Object, ...]) -> None:
+        """Raise `Refused` if a change would put a stashed value into the cluster's configuration."""
+        if self.client.has_cluster and not self.running.may_unstash:
+            from hashell.session.stashed import refuse_unstashing
+
+            refuse_unstashing(before, objects)
 
     def discard(self) -> None:
         """Delete the draft and its saved copy; the next one starts from what the cluster has then."""
@@ -451,6 +459,7 @@ class Session:
 
         if self.options.dry_run and (names := self.merge()):
             raise Refused(f"Changed by others and in the draft: {' '.join(names)}. Use merge --mine or merge --theirs.")
+        self.running.may_unstash = True  # Each change of the draft was looked at when it was made.
         for _attempt in range(COMMIT_ATTEMPTS_MAX):
             draft = self.draft
             try:
@@ -479,6 +488,7 @@ class Session:
         if base is None:  # Edits with a base come from a draft or a shadow, and were looked at when they were made.
             refuse_new_options((one for one in self.applied().cib.objects if one.id in ids), _put(edits))
             refuse_stars(self.applied().cib, _put(edits))
+        self.refuse_unstashing(self.applied().cib, _put(edits))
         self.running.touched |= ids
         if self.options.wait and self.client.has_cluster:
             self.running.before = self.running.before or self.status()

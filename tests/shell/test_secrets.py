@@ -38,9 +38,10 @@ def test_a_reference_is_shown_where_secrets_are_stars() -> None:
 def test_the_log_has_references_but_no_secrets() -> None:
     shell = Shell(SECRET, options=Options(force=True))
     shell.run("resource param safe set password secret:other")
+    shell.run("resource param safe delete password")
     shell.run("resource param safe set password geheim")
     commands = [entry.author.command for entry in shell.client.entries if entry.author is not None]
-    assert commands == ["resource param safe set password secret:other", "resource param safe set password ******"]
+    assert commands[::2] == [f"resource param safe set password {value}" for value in ("secret:other", "******")]
 
 
 def test_health_reports_a_missing_secret() -> None:
@@ -177,3 +178,55 @@ def test_only_the_owner_can_read_a_secret(tmp_path: Path) -> None:
     assert "one line" in keep_secret("two", "a\nb", str(folder))[1]
     (tmp_path / "file").touch()
     assert "file" in keep_secret("bmc", "x", str(tmp_path / "file"))[1]
+
+
+STASHED = WEB + "primitive power stonith:fence_apc params ip=1 pcmk_host_list=node2 password=secret:bmc\n"
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "stonith update power password=geheim",
+        "stonith update power passwd=geheim",
+        "resource param power set password geheim",
+        "configure set power.password geheim",
+        "configure update primitive power stonith:fence_apc params ip=1 password=geheim",
+        "configure load update FILE",
+        "apply FILE",
+        "pcs stonith update power password=geheim",
+    ],
+)
+def test_a_new_value_does_not_undo_a_stash(line: str, tmp_path: Path) -> None:
+    shell, path = Shell(STASHED, options=Options(yes=True, force=True)), tmp_path / "new.crm"
+    path.write_text("primitive power stonith:fence_apc params ip=1 pcmk_host_list=node2 password=geheim\n")
+    with pytest.raises(Refused, match="resource secret power set password VALUE"):
+        shell.run(line.replace("FILE", str(path)))
+    assert "geheim" not in repr((shell.session.cib(), shell.session.recent_entries()))
+
+
+@pytest.mark.parametrize(("name", "secret"), [("password", "bmc"), ("ip", "power-ip")])
+def test_a_new_value_goes_into_the_file_on_all_nodes(name: str, secret: str) -> None:
+    shell = Shell(STASHED, options=Options(yes=True, force=True))
+    said = shell.run(f"resource secret power set {name} geheim")
+    assert shell.programs.kept == {secret: "geheim"}
+    assert [(way, values_in(text)["value"]) for way, _, text in shell.programs.scripts[-2:]] == [
+        ("node2", "geheim"),
+        ("node3", "geheim"),
+    ]
+    assert f"secret:{secret}" in repr(shell.session.cib())
+    assert "geheim" not in repr((said, shell.session.cib(), shell.session.recent_entries()))
+
+
+def test_a_node_that_did_not_get_the_new_value_is_named() -> None:
+    shell = Shell(STASHED, options=Options(yes=True))
+    shell.programs.answers["node3:secret"] = Ended(code=1, err="no route to host")
+    with pytest.raises(Refused, match=r"Not all nodes have the new value.*\nnode3: no route"):
+        shell.run("resource secret power set password geheim")
+
+
+@pytest.mark.parametrize("line", ["configure rollback -2", "configure revert -1"])
+def test_a_stash_can_be_taken_back(line: str) -> None:
+    shell = Shell(WEB, options=Options(yes=True))
+    for step in ("resource param web set port 81", "resource secret web stash port", line):
+        shell.run(step)
+    assert "port=81" in shell.run("configure show web").text  # type: ignore[union-attr]

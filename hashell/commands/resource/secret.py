@@ -8,21 +8,22 @@ from msgspec.structs import replace
 
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
-from hashell.cluster.secrets import secrets_folder, send_secrets
+from hashell.cluster.secrets import secrets_folder, secrets_of_devices, send_secrets
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
 from hashell.configuration.secret_references import flaws, references
-from hashell.errors import Incomplete, Refused
+from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import PrimitiveRef, choice
 from hashell.grammar.registry import command
-from hashell.grammar.value_kinds import ParameterName
+from hashell.grammar.value_kinds import ParameterName, ParameterValue
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Put
-from hashelld.cib.resources import is_device
-from hashelld.model.resource import value_of, with_value
+from hashelld.cib.edit import Put, apply
+from hashelld.cib.resources import parameters_of
+from hashelld.model.resource import Primitive, value_of, with_value
 from hashelld.model.secrecy.references import referred
+from hashelld.model.wording import listed
 
 
 Verb = Annotated[
@@ -30,6 +31,7 @@ Verb = Annotated[
     choice(
         "check:check the secret files of the resource on this machine",
         "stash:move a parameter's value into a file on every node",
+        "set:write a new value into the file on every node",
         "unstash:move the value from the file back into the configuration",
     ),
 ]
@@ -41,24 +43,39 @@ Verb = Annotated[
     examples=(
         "resource secret fence1 check",
         "resource secret fence1 stash password",
+        "resource secret fence1 set password VALUE",
         "resource secret fence1 unstash password",
     ),
     changes=True,
 )
 def resource_secret(
-    session: Session, primitive: PrimitiveRef, action: Verb, name: ParameterName | None = None
+    session: Session,
+    primitive: PrimitiveRef,
+    action: Verb,
+    name: ParameterName | None = None,
+    value: ParameterValue | None = None,
 ) -> Outcome:
     """Keep a password in a file, not in the configuration.
 
     `stash` writes the value of any parameter to a file, copies the file to the other nodes over ssh, and sets the
     parameter to secret:RESOURCE-NAME. The resource restarts, and its agent receives the same value as before. The
     secret of a fencing device is also copied to the arbiter.
+
+    `set` does the same with a new value, which never enters the configuration. If the parameter is stashed already,
+    only its file changes: nothing restarts, and each agent that uses the file gets the value at its next call. Other
+    commands refuse a new value for a stashed parameter.
     """
+    if value is not None and action != "set":
+        raise Usage(f"{action} takes no value. To write one: resource secret {primitive} set {name} VALUE")
     if action == "check":
         return _checked(session, primitive, name)
     if name is None:
         raise Incomplete("resource secret", f"the name of the parameter to {action}", f"RESOURCE {action} NAME")
     cib = session.applied().cib
+    if action == "set":
+        if value is None:
+            raise Incomplete("resource secret", f"the new value of {name}", "RESOURCE set NAME VALUE")
+        return _set(session, cib, primitive, name, value)
     value = value_of(resource_of(cib, primitive).params, name)
     if value is None:
         raise Refused(f"{primitive} has no parameter '{name}' of its own.")
@@ -83,25 +100,52 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     if referred(value) is not None:
         raise Refused(f"{name} of {primitive} is {value} already.")
     secret = f"{primitive}-{name}"
+    put = _put(cib, primitive, name, f"secret:{secret}")
+    unreached = _write(session, apply(cib, (put,)), secret, value, (put,))
+    said = set_at_once(session, (put,), f"{name} of {primitive} is secret:{secret}.")
+    is_old = value_of(resource_of(cib, primitive).params, name) == value
+    known = ("earlier versions in the history still contain it: change it soon",) if is_old else ()
+    return replace(said, warnings=(*said.warnings, *known, *unreached))
+
+
+def _set(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
+    if referred(value) is not None:
+        raise Usage(f"That names a secret file. To use it: resource param {primitive} set {name} {value}")
+    found = resource_of(cib, primitive)
+    present = parameters_of(cib, found).get(name) if isinstance(found, Primitive) else value_of(found.params, name)
+    secret = referred(present or "")
+    if secret is None:
+        return _stash(session, cib, primitive, name, value)
+    unreached = _write(session, cib, secret, value, ())
+    text = f"Changed {_uses(cib, secret)} on all nodes. Nothing restarts: agents get the value at their next call."
+    return Message(text=text, data={"changed": True}, warnings=unreached)
+
+
+def _uses(cib: Cib, secret: str) -> str:
+    """The parameters that refer to a secret."""
+    return listed(f"{one.parameter} of {one.object}" for one in references(cib.objects) if one.name == secret)
+
+
+def _write(session: Session, cib: Cib, secret: str, value: str, edits: tuple[Put, ...]) -> tuple[str, ...]:
+    """Write the file of a secret on all nodes, or raise `Refused`. `cib` includes `edits`. Returns warnings."""
     machines = machines_of(session)
     # The nodes of a demo share one folder.
     others = () if machines.demo else tuple(node for node in session.node_names() if node != session.status().node)
     if not machines.demo:
-        machines.require_login("resource secret stash")
+        machines.require_login("resource secret")
         machines.runner().require_root(others)
     arbiter = session.status().quorum.arbiter
-    is_for_arbiter = arbiter not in (None, session.status().node) and is_device(cib, cib.find(primitive))
+    is_for_arbiter = arbiter not in (None, session.status().node) and secret in secrets_of_devices(cib)
     named = (*others, str(arbiter)) if is_for_arbiter else others
     where = f" and of {', '.join(named)}" if named else ""
-    what = f"{name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
-    session.intend(f"write {what}", edits=(_put(cib, primitive, name, f"secret:{secret}"),), question=f"Write {what}?")
+    what = f"{_uses(cib, secret)} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
+    session.intend(f"write {what}", edits=edits, question=f"Write {what}?")
     path, trouble = session.programs.keep_secret(secret, value)
     troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, value, node))]
     if troubles:
-        raise Refused("\n".join(("The configuration was not changed:", *troubles)))
-    unreached = _copied_to_arbiter(session, secret, value) if is_for_arbiter else ()
-    said = _changed(session, cib, primitive, name, f"secret:{secret}")
-    return replace(said, warnings=(*said.warnings, *unreached))
+        again = "Not all nodes have the new value. Run the command again when this is mended:"
+        raise Refused("\n".join(("The configuration was not changed:" if edits else again, *troubles)))
+    return _copied_to_arbiter(session, secret, value) if is_for_arbiter else ()
 
 
 def _copied(session: Session, path: str, value: str, node: str) -> str:
@@ -139,17 +183,11 @@ def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) 
     found, trouble = session.programs.secret(secret)
     if trouble:
         raise Refused(trouble)
-    return _changed(session, cib, primitive, name, found)
+    session.running.may_unstash = True
+    put = _put(cib, primitive, name, found)
+    return set_at_once(session, (put,), f"{name} of {primitive} is in the configuration again.")
 
 
 def _put(cib: Cib, primitive: str, name: str, value: str) -> Put:
     found = resource_of(cib, primitive)
     return Put(replace(found, params=with_value(found.params, name, value)))
-
-
-def _changed(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
-    put = _put(cib, primitive, name, value)
-    if referred(value) is None:
-        return set_at_once(session, (put,), f"{name} of {primitive} is in the configuration again.")
-    said = set_at_once(session, (put,), f"{name} of {primitive} is {value}.")
-    return replace(said, warnings=(*said.warnings, "earlier versions in the history still contain it: change it soon"))

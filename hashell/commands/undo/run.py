@@ -66,6 +66,7 @@ class UndoPlan(msgspec.Struct, frozen=True, kw_only=True):
 def take_back(session: Session, version: str | None) -> Outcome:
     """Take back the command of a version, or the user's last one."""
     _check(session)
+    session.running.may_unstash = True
     plan = _plan(session, version)
     if session.options.dry_run:
         return _preview(session, plan)
