@@ -29,11 +29,11 @@ from hashelld.cib.diagnostic import suggest
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, names_for_edits
 from hashelld.cib.references import children_of, names_in, parts_of, referrers
-from hashelld.model.administration import Topology, Unmodelled
+from hashelld.model.administration import AclRole, Topology, Unmodelled
 from hashelld.model.constraint import Constraint, Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, is_id
 from hashelld.model.node import Node
-from hashelld.model.resource import Group, Primitive
+from hashelld.model.resource import Group, Primitive, Resource
 from hashelld.model.score import parse_score
 
 
@@ -176,10 +176,11 @@ def rename(cib: Cib, old: str, new: str) -> Edits:
         raise EditRefused(f"the id '{new}' is already in use")
     ids = {was: now for (_, was), (_, now) in zip(parts_of(found), parts_of(renamed), strict=True)}
     ids.setdefault(found.id, new)
-    users = tuple(
-        Put(with_references(with_names(o, found.id, new), lambda name: ids.get(name, name)))
-        for o in referrers(cib, key_of(found))
-    )
+    naming = list(referrers(cib, key_of(found)))
+    if isinstance(found, Resource):  # Roles also name it in XPaths.
+        roles = (o for o in cib.objects if isinstance(o, AclRole) and o not in naming)
+        naming += [role for role in roles if with_names(role, found.id, new) != role]
+    users = tuple(Put(with_references(with_names(o, found.id, new), lambda name: ids.get(name, name))) for o in naming)
     own = with_references(renamed, lambda name: ids.get(name, name))
     key = names_for_edits(cib)[key_of(found)]
     return (Put(own, key), *users, Delete(key))

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 
 import msgspec
 
 from hashelld.cib.document import Object, key_of
 from hashelld.cib.edit import EditRefused
 from hashelld.cib.references import Part, names_in, parts_of, references_in
-from hashelld.model.administration import AclRole, AclTarget, Topology
+from hashelld.cib.rights.rules import DENY
+from hashelld.cib.rights.shortcuts import xpath_of_id
+from hashelld.model.administration import AclRole, AclTarget, Permission, Topology
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Bundle, Group, Tag
@@ -75,13 +77,24 @@ def _collection_without(item: Object, doomed: Doomed) -> Object | None:
         case Topology():
             return _topology_without(item, doomed)
         case AclRole():
-            permissions = tuple(p for p in item.permissions if p.reference not in doomed)
+            permissions = permissions_without(item, doomed)
             return replace(item, permissions=permissions) if permissions else None
         case AclTarget():
             roles = tuple(r for r in item.roles if r not in doomed)
             return replace(item, roles=roles) if roles else None
         case _:
             return None
+
+
+def permissions_without(role: AclRole, gone: Container[str]) -> tuple[Permission, ...]:
+    """The permissions that refer to no deleted object. A `deny` becomes an XPath: it holds for the next such object."""
+    kept = []
+    for one in role.permissions:
+        if one.reference is None or one.reference not in gone:
+            kept.append(one)
+        elif one.right == DENY:
+            kept.append(replace(one, reference=None, xpath=xpath_of_id(one.reference)))
+    return tuple(kept)
 
 
 def _kept(members: Iterable[ResourceId], doomed: Doomed) -> tuple[ResourceId, ...]:

@@ -63,8 +63,15 @@ def _pattern(shortcut: _Shortcut) -> re.Pattern[str]:
     return re.compile(f"{path}(?:{more})?" if more else path)
 
 
+def xpath_of_id(name: str) -> str:
+    """The XPath that selects the same as a reference to this id, but needs no such object."""
+    return f"//*[@id='{name}']"
+
+
 def renamed_xpath(xpath: str, old: str, new: str) -> str:
-    """The XPath with a resource's new id. Only XPaths that have a shortcut are changed."""
+    """The XPath with a resource's new id. Only XPaths that have a shortcut, or stand for a reference, are changed."""
+    if xpath == xpath_of_id(old):
+        return xpath_of_id(new)
     kind, *names = (shortcut_of(xpath) or "").split(":")
     if kind in _OF_RESOURCES and names[0] == old:
         return xpath_of(kind, [new, *names[1:]]) or xpath

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from hashell.compat.pcs.job import Changed, Job, Own, Reply, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.editing.removal import permissions_without
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.references import children_of
 from hashelld.cib.verify.verifier import REMOTE
@@ -40,7 +41,7 @@ def _left(item: Object, gone: Gone) -> Object | None:
         case Topology():
             return _topology(item, gone)
         case AclRole():
-            return replace(item, permissions=tuple(p for p in item.permissions if p.reference not in gone))
+            return replace(item, permissions=permissions_without(item, gone))
         case AclTarget():
             return replace(item, roles=tuple(role for role in item.roles if role not in gone))
         case _:
