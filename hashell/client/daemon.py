@@ -146,7 +146,8 @@ class DaemonSocket:
     def _not_permitted(self) -> Unreachable:
         group = _group_with_access(self.path)
         joining = f", or join the group {group} and log in again" if group else ""
-        error = Unreachable(f"You have no permission for {self.path}. Become root{joining}.")
+        looking = " To only look, as monitoring does, join hashell-monitor instead." if group == "haclient" else ""
+        error = Unreachable(f"You have no permission for {self.path}. Become root{joining}.{looking}")
         error.missing_group = group
         return error
 

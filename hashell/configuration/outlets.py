@@ -18,6 +18,7 @@ from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.agents.abilities import abilities_of
 from hashelld.model.resource import Agent
+from hashelld.model.secrecy.names import STARS
 from hashelld.takeover.devices import Configured, configured_devices
 from hashelld.takeover.hosts import named_hosts
 
@@ -70,6 +71,8 @@ def _configured(cib: Cib, name: str) -> Configured:
 
 
 def _call(session: Session, caller: DeviceCaller, cib: Cib, device: Configured, action: str, node: str) -> AgentCall:
+    if session.status().hides_secrets and any(STARS in value for value in device.parameters.values()):
+        raise Refused(f"You may not read the password of {device.id}, so it is not called. Ask as root.")
     metadata = session.agents.metadata(device.agent)
     parameters = device.parameters if metadata is None else completed(abilities_of(metadata), device.parameters)
     timeout_ms = timeout_of(parameters, action, properties(cib).fencing_timeout_ms)

@@ -412,6 +412,10 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """May the user who asked change anything? Access rights (enable-acl) can forbid it."""
     is_restricted: bool = False
     """Access rights hide parts of the configuration or the status from the user who asked."""
+    hides_secrets: bool = False
+    """That user gets stars for some secrets of the configuration."""
+    may_not_fence: tuple[NodeId, ...] = ()
+    """The nodes that that user may not fence."""
     setup: Setup | None = None
     """None if no hashelld has reported it."""
     view: ClusterView | None = None

@@ -77,6 +77,8 @@ class Author(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The user's groups on the node where the command was run."""
     is_trusted: bool = False
     """The daemon's own user, or hacluster. Like root, they are not limited by access rights."""
+    only_reads: bool = False
+    """The user is not in the group haclient. No request of such a user is passed to another node."""
 
     def signature(self, command: str = "") -> "Author":
         """The part of the author that is stored."""

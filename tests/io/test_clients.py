@@ -219,7 +219,8 @@ def test_another_user_may_present_a_token_and_is_its_owner_then() -> None:
         answers = answers_to_nobody(server, UseToken("of root"), GetStatus(), UseToken("of daemon"), GetStatus())
         server.socket.close()
         server.context.destroy(linger=0)
-    refused = Refused("token", "user daemon may not talk to hashelld; only root and members of the group haclient may")
+    members = "members of haclient or hashell-monitor"
+    refused = Refused("token", f"user daemon may not talk to hashelld; only root and {members} may")
     assert answers == [TokenIs(owned_by("root")), Done("asked by root"), refused, refused]
 
 

@@ -86,7 +86,7 @@ def _fit_status(session: Session) -> StatusIs:
     if not session.client.has_cluster:
         raise Refused("Fencing devices are asked from the nodes of a running cluster, not for a file or a shadow.")
     status = session.status()
-    if status.is_restricted:
+    if status.is_restricted or status.hides_secrets:
         raise Refused("Your access rights hide a part of the configuration, so the devices are not asked. Ask as root.")
     if status.dc is None:
         raise Refused(f"There is no DC, so it is not known which nodes run. {_SINGLE}")

@@ -21,6 +21,8 @@ from hashelld.wire.client import StatusIs
 
 
 _SWITCH_ON: Final = "Fencing is switched off, so no node is fenced → configure property stonith-enabled=true"
+_EMPTY: Final = "There are no nodes and no fencing devices → stonith create"
+_HIDDEN: Final = "no fencing device is visible with your access rights"
 
 
 def fencing_table(
@@ -37,7 +39,8 @@ def fencing_table(
         if names and {cover.node, *_devices_of(cover)}.isdisjoint(names):
             continue
         last = local_time(last_fenced(cover.node, status, incidents).at_ms)
-        text = _means(cover, has_devices=bool(devices), is_on=is_on)
+        is_hidden = status.is_restricted and cover.means is Means.NONE
+        text = _HIDDEN if is_hidden else _means(cover, has_devices=bool(devices), is_on=is_on)
         rows.append((cover.node, cover.means.value, " ".join(_devices_of(cover)), last, text))
     notes = list(
         _of_devices([one for one in devices if not names or one.resource in names], used, has_nodes=bool(covers))
@@ -45,12 +48,13 @@ def fencing_table(
     notes += (f"{capitalized(one.text)}; {RUNS_ON}. {capitalized(one.advice)}." for one in coverage.shared)
     if not is_on and any(cover.means is not Means.NONE for cover in covers):
         notes.append(_SWITCH_ON)
+    empty = f"{capitalized(_HIDDEN)}." if status.is_restricted else _EMPTY
     return Table(
         columns=("node", "means", "devices", "last_fenced", "what"),
         headings=("node", "fenced by"),
         rows=tuple(rows),
         told=tuple((node, _with_last(text, without_today(last, status.wall_ms))) for node, _, _, last, text in rows),
-        note="\n".join(notes) or ("" if rows else "There are no nodes and no fencing devices → stonith create"),
+        note="\n".join(notes) or ("" if rows else empty),
     )
 
 

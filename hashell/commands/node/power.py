@@ -52,9 +52,12 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     if a device fails.
 
     Use it for tests and repairs: the cluster does not consider the node fenced afterwards. To fence a node, use `node
-    fence`.
+    fence`. With ACLs, `off` and `on` need the same rights as that.
     """
-    cib = session.applied().cib
+    cib, status = session.applied().cib, session.status()
+    is_hidden = status.is_restricted and cib.node(NodeId(node)) is None
+    if action not in _ASKS and (is_hidden or not status.may_change or node in status.may_not_fence):
+        raise Refused(f"You may not switch {node} {action}: that needs the right to fence it.", code="permission")
     known = fencing_devices(cib)
     unknown = next((name for name in devices if name not in known), None)
     if unknown is not None:

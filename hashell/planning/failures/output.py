@@ -67,7 +67,7 @@ class FailureOutput:
 
 def has_output(client: Client, status: StatusIs, cib: Cib) -> bool:
     """Do the nodes tell their agents' output? Only hashelld does, to a user who may read the log."""
-    return client.has_cluster and not status.is_restricted and view_of(status, cib).is_of_hashelld
+    return client.has_cluster and status.may_change and not status.is_restricted and view_of(status, cib).is_of_hashelld
 
 
 def ask_output(client: Client, cib: Cib, node: NodeId, resource: ResourceId, within_ms: int) -> tuple[Said, ...] | None:

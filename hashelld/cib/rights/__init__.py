@@ -7,5 +7,6 @@ innermost element counts; on the same element, `deny` overrides `write`, and `wr
 (for a node, its name).
 
 `xpath` implements the supported part of XPath, and `rules` evaluates an account's roles. `reading` removes unreadable
-parts from a configuration, `writing` checks changes, and `state` does both for the cluster's status.
+parts from a configuration, `writing` checks changes, and `state` does both for the cluster's status. `secrets` masks
+the secrets that an account may not change, and `fencing` knows the settings that need the right to fence.
 """

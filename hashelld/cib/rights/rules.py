@@ -21,6 +21,8 @@ class Account(msgspec.Struct, frozen=True):
 
     user: str
     groups: tuple[str, ...] = ()
+    only_reads: bool = False
+    """The user may read everything that no role denies, and write nothing."""
 
 
 class Access(IntEnum):
@@ -55,6 +57,13 @@ class Rights(msgspec.Struct, frozen=True):
         return self.is_unlimited or any(rule.right == WRITE for rule in self.rules)
 
     @property
+    def writes_all(self) -> bool:
+        """May the account change everything, without exception?"""
+        if self.is_unlimited:
+            return True
+        return all(rule.right == WRITE for rule in self.rules) and own_right(self, (_ROOT,)) is not None
+
+    @property
     def reads_all(self) -> bool:
         """May the account read everything, without exception?"""
         if self.is_unlimited:
@@ -75,6 +84,7 @@ class _Root(msgspec.Struct, frozen=True):
 _ROOT: Final = _Root()
 NO_RIGHTS: Final = Rights()
 UNLIMITED: Final = Rights(is_unlimited=True)
+READ_ALL: Final = Rights((Rule(READ, parse_xpath("/cib")),))
 
 
 def rights_of(cib: Cib, account: Account) -> Rights:
@@ -90,6 +100,8 @@ def rights_of(cib: Cib, account: Account) -> Rights:
             return NO_RIGHTS
         if paths is not None and permission.right in (READ, WRITE, DENY):
             rules.append(Rule(permission.right, paths))
+    if account.only_reads:
+        return Rights((*READ_ALL.rules, *(rule for rule in rules if rule.right == DENY)))
     return Rights(tuple(rules))
 
 

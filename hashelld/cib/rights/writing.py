@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import Final
 
@@ -9,6 +10,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, apply
+from hashelld.cib.rights.fencing import RIGHT_TO_FENCE, fencing_settings, may_fence_all
 from hashelld.cib.rights.grafting import NotPermitted, grafted
 from hashelld.cib.rights.marks import RESOURCES, Marks, document_of, places_of
 from hashelld.cib.rights.reading import visible
@@ -17,7 +19,7 @@ from hashelld.cib.xml.sets import META, OPERATIONS, PARAMS, UTILIZATION
 from hashelld.cib.xml.tree import Element, XmlImpossible
 
 
-__all__ = ["NotPermitted", "permitted"]
+__all__ = ["NotPermitted", "check_change", "permitted"]
 
 _NAMED_MAX: Final = 5
 """How many forbidden changes a message lists."""
@@ -38,7 +40,12 @@ def permitted(before: Cib, edits: tuple[Edit, ...], rights: Rights) -> tuple[Edi
         return edits
     shown = {key_of(found): found for found in visible(before, rights).objects}
     meant = tuple(_meant(before, shown, edit) for edit in edits)
-    after = apply(before, meant)
+    check_change(before, apply(before, meant), rights)
+    return meant
+
+
+def check_change(before: Cib, after: Cib, rights: Rights) -> None:
+    """Raise `NotPermitted` unless the account may turn one configuration into the other."""
     if rights.is_none:
         raise NotPermitted("you have no access to this configuration")
     try:
@@ -47,11 +54,12 @@ def permitted(before: Cib, edits: tuple[Edit, ...], rights: Rights) -> tuple[Edi
         raise NotPermitted(f"your access rights cannot be checked: {impossible}") from None
     judge.compare()
     judge.compare_form(before, after)
+    if not may_fence_all(before, rights):
+        judge.compare_fencing(before, after)
     if judge.faults:
         named = [f"you may not {fault}" for fault in judge.faults[:_NAMED_MAX]]
         more = len(judge.faults) - len(named)
         raise NotPermitted(*named, *([f"and {more} more changes are not permitted"] if more else []))
-    return meant
 
 
 def _meant(before: Cib, shown: dict[str, Object], edit: Edit) -> Edit:
@@ -91,6 +99,17 @@ class _Judge:
             key = key_of(found)
             if key in known and known[key] != found and key in old and key in new and old[key] == new[key]:
                 self._need((new[key],), "change", self._after)
+
+    def compare_fencing(self, before: Cib, after: Cib) -> None:
+        """Collect new settings that fence. Who may write a whole resource runs programs as root anyway."""
+        places = places_of(after, self._after.root)
+        for found in after.objects:
+            key = key_of(found)
+            if key in places and places[key].tag in RESOURCES and self._after.is_writable(places[key]):
+                continue
+            new = Counter(fencing_settings(after, found)) - Counter(fencing_settings(before, before.find(key)))
+            for setting in sorted({setting for setting, _ in new}):
+                self.faults.append(f"use {setting} here: it needs {RIGHT_TO_FENCE}")
 
     def _compare(self, old: _Chain, new: _Chain) -> None:
         if old[-1] == new[-1]:

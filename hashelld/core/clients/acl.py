@@ -1,7 +1,8 @@
 """The one place that checks permissions: who may ask for what, and which parts of an answer they see.
 
 Every kind of request needs exactly one permission. Changes of the configuration are checked edit by edit when the DC
-orders them (`judged`). Every answer passes through `AclCheck.shown`, whatever its way.
+orders them (`judged`). Every answer passes through `AclCheck.shown`, whatever its way, and loses there the secrets that
+its user may not change.
 """
 
 from __future__ import annotations
@@ -14,9 +15,12 @@ import msgspec
 
 from hashelld.cib.diagnostic import Diagnostic
 from hashelld.cib.document import Cib, key_of
+from hashelld.cib.edit import EditRefused
 from hashelld.cib.properties import enforces_acls
+from hashelld.cib.rights.fencing import RIGHT_TO_FENCE, fencing_tickets, may_fence_all
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import UNLIMITED, Access, Account, Rights, rights_of
+from hashelld.cib.rights.rules import READ_ALL, UNLIMITED, Access, Account, Rights, rights_of
+from hashelld.cib.rights.secrets import has_stars, with_secrets
 from hashelld.cib.rights.state import may_clean_up, may_fence, may_set_attribute, ticket_access
 from hashelld.cib.rights.writing import permitted
 from hashelld.core.clients.acl_filter import AclFilter
@@ -101,6 +105,8 @@ _CACHED_MAX: Final = 8
 
 def rights_for(cib: Cib, author: Author) -> Rights:
     """What a user may do with this configuration, by the roles that it defines."""
+    if author.only_reads:
+        return rights_of(cib, Account(author.user, author.groups, only_reads=True)) if enforces_acls(cib) else READ_ALL
     if author.uid == 0 or author.is_trusted or not enforces_acls(cib):
         return UNLIMITED
     return rights_of(cib, Account(author.user, author.groups))
@@ -146,15 +152,31 @@ class AclCheck:
         if rights.is_none:
             text = f"access rights are enforced (enable-acl), and user {author.user} has no role"
             return Refused("permission", text, ("root gives roles: configure acl_target USER ROLE",))
+        if author.only_reads and permission is not Permission.READ:
+            return Refused("permission", f"user {author.user} may only look: this needs root or the group haclient")
+        if permission is Permission.WRITE and not rights.writes:  # The DC's answer would confirm a guessed secret.
+            return Refused("permission", "you are not permitted to make this change", ("you may not write anything",))
         if permission is Permission.UNLIMITED:
             return Refused("permission", "access rights restrict you, and only unrestricted users may do this")
         if isinstance(request, RecordCommand) and rights.writes:
             return None
         return _operation_refusal(cib, rights, request) if permission is Permission.OPERATE else None
 
+    def meant(self, author: Author, request: MakeCommit) -> MakeCommit | Refused:
+        """The commit with the secrets for which this node has shown stars. So the DC, of any release, gets none."""
+        if author.is_trusted or not has_stars(request.edits):
+            return request
+        log = self._state.log
+        seen = self._filter(author, rights_for(log.cib, author)).visible(log.cib_at(request.base.serial) or log.cib)
+        try:
+            return msgspec.structs.replace(request, edits=with_secrets(seen, request.edits))
+        except EditRefused as refusal:
+            return Refused("invalid", str(refusal))
+
     def shown(self, author: Author, answer: Answer) -> Answer:
         """The answer, reduced to what this user may see."""
-        rights = rights_for(self._state.log.cib, author)
+        cib = self._state.log.cib
+        rights = rights_for(cib, author)
         if isinstance(answer, StatusIs) and not rights.is_unlimited:
             offered = {feature: peers for feature, peers in answer.lacked_by.items() if feature != FORECASTS}
             answer = msgspec.structs.replace(answer, may_change=rights.writes, lacked_by=offered, can_forecast=False)
@@ -162,9 +184,17 @@ class AclCheck:
             answer = msgspec.structs.replace(answer, groups=author.groups)
         if isinstance(answer, StatusIs | HistoryIs) and answer.incidents and not rights.is_unlimited:
             answer = msgspec.structs.replace(answer, incidents=_without_output(answer.incidents))
-        if rights.reads_all:
+        if rights.writes_all:
             self._viewers.pop((author.user, author.groups), None)
             return answer
+        acl_filter = self._filter(author, rights)
+        answer = acl_filter.shown(answer)
+        if isinstance(answer, StatusIs):
+            barred = tuple(node.id for node in acl_filter.visible(cib).nodes if not may_fence(cib, rights, node.id))
+            return msgspec.structs.replace(answer, may_not_fence=barred)
+        return answer
+
+    def _filter(self, author: Author, rights: Rights) -> AclFilter:
         key = (author.user, author.groups)
         acl_filter = self._viewers.pop(key, None)
         if acl_filter is None or acl_filter.rights != rights:
@@ -172,7 +202,7 @@ class AclCheck:
         self._viewers[key] = acl_filter
         while len(self._viewers) > _CACHED_MAX:
             del self._viewers[next(iter(self._viewers))]
-        return acl_filter.shown(answer)
+        return acl_filter
 
 
 def _without_output(incidents: tuple[Incident, ...]) -> tuple[Incident, ...]:
@@ -197,7 +227,7 @@ def _operation_refusal(cib: Cib, rights: Rights, request: Request) -> Refused | 
             what = f"the attribute {name} in the status of {node}"
         case SetTicket(ticket=ticket):
             if ticket_access(rights, ticket) is Access.WRITE:
-                return None
+                return _fencing_refusal(cib, rights, request)
             what = f"the state of the ticket {ticket[:80]!r}"
         case FenceNode(node=node):
             if may_fence(cib, rights, node):
@@ -206,6 +236,14 @@ def _operation_refusal(cib: Cib, rights: Rights, request: Request) -> Refused | 
         case _:
             what = "what this changes"
     return Refused("permission", f"this needs the right to write {what}, and you do not have it")
+
+
+def _fencing_refusal(cib: Cib, rights: Rights, request: SetTicket) -> Refused | None:
+    """To end the grant of a ticket, now or later, may get nodes fenced."""
+    ends_grant = request.is_granted is False or request.is_cleanup or "expires" in request.attributes
+    if ends_grant and request.ticket in fencing_tickets(cib) and not may_fence_all(cib, rights):
+        return Refused("permission", f"the ticket has loss-policy=fence, so this needs {RIGHT_TO_FENCE}")
+    return None
 
 
 def primitives_of(cib: Cib, resource: ResourceId) -> tuple[ResourceId, ...]:

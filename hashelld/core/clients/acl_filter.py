@@ -12,10 +12,13 @@ from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.rights.reading import visible
 from hashelld.cib.rights.rules import Access, Rights
+from hashelld.cib.rights.secrets import shown_object, without_secrets
 from hashelld.cib.rights.state import reads_cluster, ticket_access, visible_nodes
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.core.clients.hidden_digests import HiddenDigests
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
+from hashelld.model.secrecy.values import masked
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, ForecastIs, HistoryEntry, HistoryIs, StatusIs
 from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.work import Unplanned
@@ -28,25 +31,59 @@ SHOWN_MAX = 100
 class AclFilter:
     """The filter of one user. What the user may see is kept while the configuration and the nodes stay the same."""
 
-    __slots__ = ("_cib", "_nodes", "_seen_cib", "_seen_nodes", "_state", "rights")
+    __slots__ = ("_cib", "_digests", "_nodes", "_seen_cib", "_seen_nodes", "_shown_cib", "_state", "rights")
 
     def __init__(self, state: NodeState, rights: Rights) -> None:
         self.rights = rights
         self._state = state
         self._cib: Cib | None = None
-        self._seen_cib = Cib()
+        self._seen_cib = self._shown_cib = Cib()
+        """What the user may see of `_cib`, with and without its secrets."""
+        self._digests = HiddenDigests(Cib(), Cib())
         self._nodes: tuple[NodeView, ...] = ()
         self._seen_nodes: tuple[NodeView, ...] = ()
 
     def shown(self, answer: Answer) -> Answer:
-        """The part of an answer that the user may see."""
+        """The part of an answer that the user may see, without the secrets that the user may not change."""
+        return self._without_secrets(answer if self.rights.reads_all else self._readable(answer))
+
+    def _without_secrets(self, answer: Answer) -> Answer:
+        """An answer of a kind that is not named here loses all its secrets."""
         match answer:
-            case CibIs(version=version, cib=cib):
-                seen = self._visible(cib)
-                return CibIs(version, digest(seen), seen)
+            case CibIs():
+                self.visible(answer.cib)
+                cib, nodes = self._shown_cib, masked(self._digests.of(answer.nodes))
+                return msgspec.structs.replace(answer, cib=cib, digest=digest(cib), nodes=nodes)
             case Conflict():
-                by = msgspec.structs.replace(answer.by, command="")
-                return msgspec.structs.replace(answer, theirs=visible(answer.theirs, self.rights), by=by)
+                self.visible(answer.theirs)
+                return msgspec.structs.replace(answer, theirs=self._shown_cib, by=masked(answer.by))
+            case StatusIs():
+                hides = self.visible(self._state.log.cib) is not self._shown_cib
+                nodes = self._digests.of(answer.nodes)
+                return masked(msgspec.structs.replace(answer, nodes=nodes, hides_secrets=hides))
+            case HistoryIs():
+                entries = tuple(map(self._entry, answer.entries))
+                return msgspec.structs.replace(answer, entries=entries, incidents=masked(answer.incidents))
+            case _:
+                return masked(answer)
+
+    def _entry(self, entry: HistoryEntry) -> HistoryEntry:
+        starred = masked(entry.edits)
+        if starred is not entry.edits and self.rights.writes:
+            cib = self._state.log.cib_at(entry.version.serial) or Cib()
+            starred = tuple(
+                Put(shown_object(cib, one.object, self.rights), one.before) if isinstance(one, Put) else one
+                for one in entry.edits
+            )
+        return msgspec.structs.replace(entry, edits=starred)
+
+    def _readable(self, answer: Answer) -> Answer:
+        """`_without_secrets` reduces the configuration in an answer."""
+        match answer:
+            case CibIs():
+                return CibIs(answer.version, answer.digest, answer.cib)
+            case Conflict():
+                return msgspec.structs.replace(answer, by=msgspec.structs.replace(answer.by, command=""))
             case ForecastIs():  # The user has lost rights since the request.
                 return ForecastIs()
             case StatusIs():
@@ -57,9 +94,12 @@ class AclFilter:
             case _:
                 return answer
 
-    def _visible(self, cib: Cib) -> Cib:
+    def visible(self, cib: Cib) -> Cib:
+        """What the user may see of a configuration, still with its secrets."""
         if cib is not self._cib:
             self._cib, self._seen_cib = cib, visible(cib, self.rights)
+            self._shown_cib = without_secrets(self._seen_cib, self.rights)
+            self._digests = HiddenDigests(cib, self._shown_cib)
         return self._seen_cib
 
     def _status(self, status: StatusIs) -> StatusIs:
@@ -94,10 +134,10 @@ class AclFilter:
     def _check(self, check: SelfCheck) -> SelfCheck:
         """Only of the alerts and resources that the user may read. An address may be hidden by itself."""
         cib = self._state.log.cib
-        seen = (one for one in check.failed_alerts if self._visible(cib).find(one.alert))
-        whole = (one for one in check.duplicates if self._visible(cib).find(one.resource) == cib.find(one.resource))
+        seen = (one for one in check.failed_alerts if self.visible(cib).find(one.alert))
+        whole = (one for one in check.duplicates if self.visible(cib).find(one.resource) == cib.find(one.resource))
         duplicates = tuple(one for one in whole if cib.find(one.resource))
-        enabled = tuple(one for one in check.enabled_units if any(map(self._visible(cib).find, one.resources)))
+        enabled = tuple(one for one in check.enabled_units if any(map(self.visible(cib).find, one.resources)))
         return msgspec.structs.replace(check, failed_alerts=tuple(seen), duplicates=duplicates, enabled_units=enabled)
 
     def _view(self, view: ClusterView | None, *, is_open: bool) -> ClusterView | None:
@@ -122,7 +162,7 @@ class AclFilter:
                 yield entry
 
     def _without_hidden_agent(self, entry: HistoryEntry) -> HistoryEntry:
-        if entry.agent and self._visible(self._state.log.cib).find(entry.agent) is None:
+        if entry.agent and self.visible(self._state.log.cib).find(entry.agent) is None:
             return msgspec.structs.replace(entry, agent="a hidden resource")
         return entry
 

@@ -125,6 +125,10 @@ class Clients:
             )
         return refused
 
+    def meant(self, author: Author, request: MakeCommit) -> MakeCommit | Refused:
+        """The commit of a shell of this node, with the secrets that its stars stand for."""
+        return self._acl_check.meant(author, request)
+
     def answer(self, origin: Origin, answer: Answer) -> None:
         """Send an answer back to where the request came from."""
         if origin.client is not None:

@@ -106,8 +106,17 @@ class Requests:
             machines.clients.reply(event.client, event.ticket, refused)
         elif isinstance(event.request, GetLog):
             self._tell_log(event, event.request)
+        elif isinstance(event.request, MakeCommit):
+            self._commit(now, event, event.request)
         elif not self._queries.holds(now, event):
             self._carry_out(now, event)
+
+    def _commit(self, now: Millis, event: ClientAsked, request: MakeCommit) -> None:
+        meant = self._machines.clients.meant(event.author, request)
+        if isinstance(meant, Refused):
+            self._machines.clients.reply(event.client, event.ticket, meant)
+        else:
+            self._carry_out(now, replace(event, request=meant))
 
     def _tell_log(self, event: ClientAsked, request: GetLog) -> None:
         machines = self._machines

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import socket
 import stat
+import struct
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -24,7 +25,16 @@ from hashelld.config.limits import (
 from hashelld.core.events import ClientAsked, ClientGone
 from hashelld.io.calls import Call, Calls
 from hashelld.io.clients.places import SilentConnections, why_full
-from hashelld.io.clients.users import GROUP, NO_MEMBER, START_WAIT_MS, Credentials, Identity, Users, read_credentials
+from hashelld.io.clients.users import (
+    GROUP,
+    MONITOR_GROUP,
+    NO_MEMBER,
+    START_WAIT_MS,
+    Credentials,
+    Identity,
+    Users,
+    read_credentials,
+)
 from hashelld.io.peers.handshakes import MONITORED, Handshakes
 from hashelld.io.peers.sockets import Context, Opened
 from hashelld.model.ids import Millis, NodeId
@@ -347,7 +357,7 @@ def _remove_stale(path: str) -> None:
 
 
 def _give_to_group(path: str, *, with_folder: bool) -> None:
-    """Give the group haclient access, if the group exists and the daemon runs as root."""
+    """Give the groups haclient and hashell-monitor access, if they exist and the daemon runs as root."""
     if os.geteuid() != 0:
         return
     try:
@@ -358,3 +368,17 @@ def _give_to_group(path: str, *, with_folder: bool) -> None:
         os.chown(Path(path).parent, -1, group, follow_symlinks=False)
         Path(path).parent.chmod(0o750)
     os.chown(path, -1, group, follow_symlinks=False)
+    with suppress(KeyError, OSError):  # Without the group, or on a file system without ACLs, only haclient can connect.
+        monitors = getgrnam(MONITOR_GROUP).gr_gid
+        _share(Path(path), monitors, os.R_OK | os.W_OK)
+        if (folder := Path(path).parent).stat().st_gid == group:
+            _share(folder, monitors, os.X_OK)
+
+
+def _share(path: Path, group: int, access: int) -> None:
+    """Give a second group access, as `setfacl -m g:GROUP:ACCESS` does. The format is in linux/posix_acl_xattr.h."""
+    mode = path.stat().st_mode
+    of_owner, of_group, of_others = mode >> 6 & 7, mode >> 3 & 7, mode & 7
+    entries = ((1, of_owner, 0), (4, of_group, 0), (8, access, group), (16, of_group, 0), (32, of_others, 0))
+    value = struct.pack("<I", 2) + b"".join(struct.pack("<HHI", *one) for one in entries)
+    os.setxattr(path, "system.posix_acl_access", value, follow_symlinks=False)

@@ -21,9 +21,11 @@ from hashelld.wire.log import Author
 
 
 GROUP: Final = "haclient"
+MONITOR_GROUP: Final = "hashell-monitor"
+"""Its members may connect, and only read, unless they are also in `GROUP`."""
 DAEMON_USER: Final = "hacluster"
 """Pacemaker's own user. Access rights do not restrict it, just like root."""
-NO_MEMBER: Final = f"user {{}} may not talk to hashelld; only root and members of the group {GROUP} may"
+NO_MEMBER: Final = f"user {{}} may not talk to hashelld; only root and members of {GROUP} or {MONITOR_GROUP} may"
 _NAMELESS: Final = "uid "
 """Before the number of a user who has no name."""
 START_WAIT_MS: Final = 300
@@ -49,12 +51,12 @@ def read_credentials(address: str) -> Credentials | None:
     return Credentials(int(words[1]), int(words[2]), int(words[3]))
 
 
-def is_permitted(credentials: Credentials) -> bool:
-    """root, the daemon's own user, and members of the group haclient may talk to the daemon."""
+def is_permitted(credentials: Credentials, name: str = GROUP) -> bool:
+    """Is this root, the daemon's own user, or a member of the group?"""
     if credentials.uid in (0, os.geteuid()):
         return True
     try:
-        group = getgrnam(GROUP).gr_gid
+        group = getgrnam(name).gr_gid
     except KeyError:
         return False
     if credentials.gid == group:
@@ -116,7 +118,11 @@ class Users:
 
 def _of_process(credentials: Credentials | None, node: NodeId) -> Identity:
     author = author_of(credentials, node)
-    return Identity(author, "" if credentials and is_permitted(credentials) else NO_MEMBER.format(author.user))
+    if credentials and is_permitted(credentials):
+        return Identity(author)
+    if credentials and is_permitted(credentials, MONITOR_GROUP):
+        return Identity(msgspec.structs.replace(author, only_reads=True, is_trusted=False))
+    return Identity(author, NO_MEMBER.format(author.user))
 
 
 def _of_owner(name: str, node: NodeId) -> Identity:

@@ -13,34 +13,28 @@ from hashelld.cib.edit import Delete, Put
 from hashelld.core.clients.acl import PERMISSIONS, Permission, rights_for
 from hashelld.core.events import DropsCounted
 from hashelld.model.history import fail_count_name
-from hashelld.model.ids import NO_VERSION, NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
-from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
+from hashelld.model.secrecy.values import masked
 from hashelld.wire.client import (
     ISOLATION_MAX_MS,
     ISOLATION_MIN_MS,
-    Acknowledge,
     AgentAsk,
     AgentTold,
-    AskCommit,
     Changed,
-    ChangeQuorum,
     CibIs,
     Cleanup,
     Committed,
     Conflict,
     Done,
     FenceNode,
-    ForceStart,
     GetCib,
-    GetForecast,
     GetHistory,
     GetLog,
     GetStatus,
     HistoryIs,
     Isolate,
     MakeCommit,
-    RecordCommand,
     Refused,
     Request,
     SetAttribute,
@@ -52,28 +46,7 @@ from hashelld.wire.drops import DROPS, Dropped
 from hashelld.wire.features import FEATURES, FORECASTS
 from hashelld.wire.log import Author
 from tests.core.alone import ANNA, EVE, N1, ROOT, Alone
-from tests.core.clients.acl_rig import BASE, cluster
-
-
-EVERY_REQUEST: dict[type, Request] = {
-    GetCib: GetCib(),
-    GetStatus: GetStatus(),
-    MakeCommit: MakeCommit(id="m", base=NO_VERSION, edits=()),
-    AskCommit: AskCommit("m"),
-    GetForecast: GetForecast(state="", now_ms=0, edits=()),
-    GetHistory: GetHistory(),
-    FenceNode: FenceNode(N1),
-    Acknowledge: Acknowledge(()),
-    RecordCommand: RecordCommand("resource cleanup", ":a:0::0:"),
-    Isolate: Isolate(1_000),
-    SetAttribute: SetAttribute(node=N1, name="a", value="1"),
-    SetTicket: SetTicket(ticket="a", is_granted=True),
-    Subscribe: Subscribe(),
-    AgentAsk: AgentAsk(("crm_node", "-n")),
-    ChangeQuorum: ChangeQuorum(votes={N1: 2}),
-    ForceStart: ForceStart(is_question=True),
-    **{type(one): one for one in (GetLog(), Cleanup(), MakeToken(), ListTokens(), RevokeToken("0"), UseToken("0"))},
-}
+from tests.core.clients.acl_rig import BASE, EVERY_REQUEST, cluster
 
 
 def text_of(answer: object) -> str:
@@ -216,7 +189,7 @@ def test_the_history_is_empty_when_everything_is_hidden() -> None:
 def test_users_who_may_read_everything_see_the_whole_history() -> None:
     alone = cluster("read cib")
     alone.commit(ROOT, "primitive db ocf:x:B params key=alsosecret2")
-    assert alone.ask(ANNA, GetHistory()) == alone.ask(ROOT, GetHistory())
+    assert alone.ask(ANNA, GetHistory()) == masked(alone.ask(ROOT, GetHistory()))
 
 
 def test_conflicts_are_filtered_like_the_configuration() -> None:
@@ -240,7 +213,7 @@ def test_events_contain_no_details() -> None:
 def test_changed_rights_take_effect_at_once() -> None:
     alone = cluster()
     assert "hushhush" not in text_of(alone.ask(ANNA, GetCib()))
-    alone.commit(ROOT, "role r read cib")
+    alone.commit(ROOT, "role r write cib")
     assert "hushhush" in text_of(alone.ask(ANNA, GetCib()))
     alone.commit_edits(ROOT, Delete("anna"))
     assert isinstance(alone.ask(ANNA, GetCib()), Refused)

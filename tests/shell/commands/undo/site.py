@@ -22,6 +22,8 @@ from tests.sim.scenarios.steps import settled, shown_by, status_of
 from tests.sim.world import SimWorld
 
 
+MONITOR = "nagios"
+"""The user who is in the group hashell-monitor."""
 SERVICES = """
 rsc_defaults resource-stickiness=1000
 primitive web ocf:test:Web params port=80 op monitor interval=10s timeout=20s
@@ -37,7 +39,9 @@ class UserClient(SimClient):
 
     def __init__(self, world: SimWorld, node: str, user: str) -> None:
         super().__init__(world, NodeId(node))
-        self._author = Author(user=user, uid=0 if user == "root" else 1000, node=NodeId(node))
+        self._author = Author(
+            user=user, uid=0 if user == "root" else 1000, node=NodeId(node), only_reads=user == MONITOR
+        )
         self.on_request: Callable[[wire.Request], wire.Request] = lambda request: request
 
     @property
