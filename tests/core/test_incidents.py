@@ -144,9 +144,9 @@ def test_a_new_daemon_sends_a_different_copy_at_once_and_again_if_that_is_lost()
 def test_incidents_are_shown_to_users_who_may_read_the_whole_status() -> None:
     for role, is_shown in (("read cib", True), ("read ref:vip", False)):
         alone = Alone(f"property enable-acl=true\nprimitive vip ocf:x:A\nrole r {role}\nacl_target anna r\n")
-        alone.node.state.incidents.merge((replace(incident(1), reason="password=hushhush"),))
+        alone.node.state.incidents.merge((replace(incident(1), reason="the disk is full"),))
         for request in (GetHistory(with_incidents=True), GetStatus()):
-            assert ("hushhush" in repr(alone.ask(ANNA, request))) is is_shown
+            assert ("the disk is full" in repr(alone.ask(ANNA, request))) is is_shown
 
 
 def test_a_distrust_is_never_too_old_and_is_not_shown_as_an_incident() -> None:
