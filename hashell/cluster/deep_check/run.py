@@ -48,7 +48,7 @@ def check_deeply(session: Session) -> tuple[DeepCheck, dict[NodeId, tuple[Lack, 
     machines = machines_of(session)
     machines.require_system("cluster readiness --deep")
     view, status = session.view(), session.status()
-    if status.is_restricted:
+    if status.is_restricted or status.hides_secrets:
         raise Refused("Your access rights hide a part of the configuration, so --deep is not possible. Ask as root.")
     is_pacemaker = session.client.software != "hashelld"
     fencing = FenceCheckPlan(view.cib, status, status.setup.agents if status.setup else {}, is_pacemaker=is_pacemaker)
