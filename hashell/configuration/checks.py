@@ -19,11 +19,13 @@ from hashell.language.lower import Resolver, default_agent, locate
 from hashell.language.tree import Statement
 from hashell.problems import problems_of
 from hashell.session.session import Session
-from hashell.settings import HASHELLD
+from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
+from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_device
+from hashelld.cib.risks import risks
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
@@ -152,11 +154,23 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     agents = _agent_diagnostics(session, after, _concerned(after, changed), _clones(after) & changed)
     both = (*found, *agents, *(d for d in _secret_diagnostics(session, after) if d.object in changed))
     both += (*_demo_diagnostics(session, before, after), *_unit_diagnostics(session, after, before))
+    both += _new_risks(session, before, after)
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
         warnings=[d for d in both if d.is_warning and (d.code, d.message) not in known],
     )
+
+
+def _risks(session: Session, before: Cib, after: Cib) -> list[Diagnostic]:
+    """The risky settings. A CIB file is Pacemaker's if a DC has written its version into it."""
+    software = session.client.software.lower()
+    is_pacemaker = software == PACEMAKER if software else bool(properties(after).dc_version)
+    return risks(before, after, is_pacemaker=is_pacemaker)
+
+
+def _new_risks(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:
+    return tuple(one for one in _risks(session, before, after) if one.is_objection)
 
 
 def _verified(cib: Cib) -> Sequence[Diagnostic]:
@@ -191,14 +205,16 @@ def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
 
 
 def check_supported(session: Session, before: Cib, after: Cib, *, is_forced: bool) -> tuple[str, ...]:
-    """The warnings about what a change brings in and hashelld cannot run; `Refused` if that needs --force.
+    """The warnings about what a change brings in that is risky, or that hashelld cannot run; `Refused` unless forced.
 
     This is for other clusters' programs, whose commits pass all other objections, as they would on Pacemaker.
     """
-    if session.client.software != HASHELLD:
+    if not session.client.software:
         return ()
-    known = unsupported_diagnostics(before)
-    new = [one for one in unsupported_diagnostics(after) if one not in known]
+    new = list(_new_risks(session, before, after))
+    if session.client.software == HASHELLD:
+        known = unsupported_diagnostics(before)
+        new += (one for one in unsupported_diagnostics(after) if one not in known)
     objections, warnings = [one for one in new if one.is_objection], [one for one in new if one.is_warning]
     return Checked([], objections, warnings).settle(is_forced=is_forced)
 
@@ -209,6 +225,7 @@ def check_all(session: Session, cib: Cib) -> Checked:
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
     agents = _agent_diagnostics(session, cib, all_, _clones(cib))
     both = (*found, *agents, *_secret_diagnostics(session, cib), *_unit_diagnostics(session, cib))
+    both += (*_risks(session, session.applied().cib, cib),)
     return Checked(
         errors=errors(found),
         objections=[d for d in both if d.is_objection],

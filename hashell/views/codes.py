@@ -51,6 +51,7 @@ ambiguous.
 bad-member cloned-address instance-in-set no-instance node-attribute not-ocf not-promotable remote-resource: A \
 resource cannot be used in this way.
 fencing-disabled no-device no-fencing-device no-nodes watchdog-level: Fencing cannot work as it is configured.
+risky-setting: A setting can lose data, run a resource twice, or give a password away.
 secret: A reference to a secret is not valid.
 too-deep too-large too-long large-pattern: A limit is exceeded.
 """

@@ -11,7 +11,7 @@ from typing import Final, TypeAlias, TypeGuard
 
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.moves import placed_as
-from hashelld.cib.resources import inherited_meta, members_of, promoted_max_of
+from hashelld.cib.resources import clone_of, inherited_meta, members_of, promoted_max_of
 from hashelld.cib.values import values_of, with_values
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -36,6 +36,13 @@ Marks: TypeAlias = Mapping[tuple[str, NodeId], str]
 def holding(cib: Cib) -> Mapping[str, ResourceId]:
     """The clones that hold a lost primary, by their first primitives."""
     return cib.derived(_holding)
+
+
+def lacks_hold(cib: Cib, resource: Resource) -> bool:
+    """Is it in a clone that could hold a lost primary, and whose configuration does not mention the option?"""
+    clone, meta = clone_of(cib, resource.id), inherited_meta(cib, resource)
+    is_unique = parse_boolean(meta.get("globally-unique", ""))
+    return clone is not None and promoted_max_of(cib, clone.id) == 1 and not is_unique and OPTION not in meta
 
 
 def marks_of(cib: Cib) -> Marks:

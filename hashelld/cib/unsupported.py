@@ -55,6 +55,13 @@ def unsupported_diagnostics(cib: Cib) -> list[Diagnostic]:
     return found
 
 
+def possible_values(cib: Cib, primitive: Primitive, name: str) -> Iterator[str]:
+    """The values that a parameter may have, also by a template or a parent. An empty one: it may not be set."""
+    sets = cib.derived(AttributeSets)
+    levels = (parameter_sets(cib, primitive), *(parent.params for parent in parents_of(cib, primitive.id)))
+    return _possible(sets, [sets.in_order(level, PARAMS_SUFFIX) for level in levels], name)
+
+
 def _find(cib: Cib) -> dict[str, Unsupported]:
     found: dict[str, Unsupported] = {}
     sets = AttributeSets(cib)
@@ -71,8 +78,7 @@ def _find(cib: Cib) -> dict[str, Unsupported]:
 def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive) -> Iterator[Unsupported]:
     """The rows that apply to a primitive. Those that keep it from running come first."""
     for row in rows_of(effective_agent(cib, primitive)):
-        levels = (parameter_sets(cib, primitive), *(parent.params for parent in parents_of(cib, primitive.id)))
-        if not row.parameter or _applies(row, sets, [sets.in_order(level, PARAMS_SUFFIX) for level in levels]):
+        if not row.parameter or _applies(row, cib, primitive):
             yield row
     template = template_of(cib, primitive)
     meta = (*template.meta, *primitive.meta) if template else primitive.meta
@@ -80,11 +86,11 @@ def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive) -> Iterator[Unsup
         yield GUEST
 
 
-def _applies(row: Unsupported, sets: AttributeSets, levels: list[list[AttributeSet]]) -> bool:
-    values = _possible(sets, levels, row.parameter)
+def _applies(row: Unsupported, cib: Cib, primitive: Primitive) -> bool:
+    values = possible_values(cib, primitive, row.parameter)
     if set(row.values).isdisjoint(_options_of_crm_mon(values) if row.is_for_crm_mon else values):
         return False
-    options = _possible(sets, levels, "options")
+    options = possible_values(cib, primitive, "options")
     return not (row.unless_option and all(row.unless_option in each.split(",") for each in options))
 
 

@@ -15,6 +15,7 @@ In the daemon and the library that both programs share:
 - A regular expression that a user wrote: `hashelld/model/regex/matching.py`
 - Check a name: `hashelld/model/names.py`
 - Refuse something in every commit, whatever way it came: `hashelld/cib/verify/admission.py`
+- Object to a dangerous setting of a resource or device: `hashelld/cib/risks.py`
 - Counts and lists in messages: `hashelld/model/wording.py`
 - Decide whether a change crosses a procedure: `hashelld/cib/crossing.py`
 - Write a duration: What was measured: `span_text` in `hashell/views/incident_text.py`. A setting, as it is typed:

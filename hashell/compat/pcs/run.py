@@ -204,7 +204,7 @@ def function_of(row: Row) -> Function:
 def _committed(session: Session, job: Job, changed: Changed) -> Message:
     """Commit what the line changes. What hashell objects to, but pcs does not, is a warning.
 
-    The exception is what hashelld refuses to run: that needs --force.
+    The exceptions are risky settings, and what hashelld refuses to run: they need --force.
     """
     if changed.is_copy:
         cib, notes = with_agents_values(session, job.cib, changed.cib)

@@ -8,9 +8,9 @@ from typing import Final
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.planning.holds import holds_in, is_postgresql
 from hashell.status.findings.facts import Facts
-from hashelld.cib.holds import OPTION, last_primaries
+from hashelld.cib.holds import OPTION, lacks_hold, last_primaries
 from hashelld.cib.moves import placed_as
-from hashelld.cib.resources import clone_of, inherited_meta, promoted_max_of
+from hashelld.cib.resources import clone_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
 from hashelld.wire.self_check import ALONE, LASTING, UNMANAGED
@@ -55,7 +55,7 @@ def without_hold(facts: Facts) -> Iterator[Finding]:
         return
     for one in cib.resources:
         clone = clone_of(cib, one.id) if is_postgresql(cib, one.id) else None
-        if clone is not None and promoted_max_of(cib, clone.id) == 1 and OPTION not in inherited_meta(cib, one):
+        if clone is not None and lacks_hold(cib, one):
             text = f"a lost primary of {clone.id} may return with old data, and be promoted or fenced"
             command = f"resource meta {clone.id} set {OPTION} true"
             yield Finding(WARNING, "unsafe", "UNSAFE", text, clone.id, "", facts.within([clone.id]), command)

@@ -29,6 +29,7 @@ from hashelld.cib.edit import Edit, apply
 from hashelld.cib.moves import ban, move_edits
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, properties
+from hashelld.cib.risks import risks
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.requests.unknown import nodes_of
 from hashelld.model.agents.databases import LAGGING_SCORE
@@ -171,6 +172,11 @@ class AgentCommands:
         edits = edits_of(self._cib, wish, self._own)
         if edits is None:
             return _told(no_owner(ask.words[0], wish.slot))
+        if edits and not ask.resource and not wish.is_exact:
+            found = risks(self._cib, apply(self._cib, edits), is_pacemaker=False)
+            if new := next((one for one in found if one.is_objection), None):
+                text = f"{new.message}: {new.hint}. To change it anyway, use hashell's own command with --force."
+                return AgentTold(ERROR, err=f"{ask.words[0]}: {text}\n")
         if edits and not ask.resource and self._may_fence(wish, edits):
             return AgentTold(is_for_shell=True)
         return self._commit(ask, *edits) if edits else AgentTold()
