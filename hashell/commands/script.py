@@ -193,15 +193,13 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     if " ocf:hashell:Url " in text and session.client.software.lower() == PACEMAKER:
         why = "a URL can only be monitored by hashelld, not by Pacemaker"
         checked.objections.append(Diagnostic(Severity.OBJECTION, "older-agent", why, hint="leave out url="))
-    if recipe.preconditions and not checked.errors:
+    asked = [one for one in recipe.preconditions if one.applies(values)]
+    if asked and not checked.errors:
         if is_in_web:
             arguments = Known(secrets_in(edits)).masked_free(masked_command(join([name, *words])))
             points, told = check_without_login(recipe, values, cluster, arguments)
         else:
-            look, asked = (
-                machines_of(session).runner().read,
-                [one for one in recipe.preconditions if one.applies(values)],
-            )
+            look = machines_of(session).runner().read
             surveyed = with_boot(survey(asked, values, cluster, look), asked, cluster, look)
             points, told = surveyed.points, list(surveyed.diagnostics())
         for one in told:

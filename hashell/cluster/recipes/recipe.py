@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
+from fnmatch import fnmatchcase
 from typing import Final
 
 import msgspec
@@ -66,6 +67,20 @@ class Layout(msgspec.Struct, frozen=True):
     defaults: dict[str, str]
 
 
+class When(msgspec.Struct, frozen=True):
+    """`with` or `without` before a precondition, and `NAME` or `NAME=PATTERN,…`."""
+
+    word: str
+    parameter: str
+    patterns: str
+    """Values with wildcards, and commas between them. Empty for any value."""
+
+    def holds(self, values: Mapping[str, str]) -> bool:
+        """Has the parameter such a value, or not, as the word asks?"""
+        has = any(fnmatchcase(values[self.parameter], one) for one in (self.patterns or "?*").split(","))
+        return has == (self.word == "with")
+
+
 class Precondition(msgspec.Struct, frozen=True, kw_only=True):
     """What must hold before a script runs, in a word of `TERMS`."""
 
@@ -74,12 +89,11 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
     is_required: bool
     """Otherwise it is only advised."""
     advice: str = ""
-    condition: tuple[str, ...] = ()
-    """`with` or `without`, and a parameter: it applies only if that has a value, or has none."""
+    conditions: tuple[When, ...] = ()
 
     def applies(self, values: Mapping[str, str]) -> bool:
         """Is it to be checked with these values?"""
-        return not self.condition or bool(values[self.condition[1]]) == (self.condition[0] == "with")
+        return all(one.holds(values) for one in self.conditions)
 
     def with_values(self, values: Mapping[str, str]) -> tuple[str, ...]:
         """Its arguments. A value stays within its argument, whatever it contains."""
@@ -87,7 +101,7 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
 
     def sentence(self, values: Mapping[str, str]) -> str:
         """What must hold."""
-        when = f" ({' '.join(self.condition)}=)" if self.condition and not values else ""
+        when = "" if values else "".join(f" ({one.word} {one.parameter}={one.patterns})" for one in self.conditions)
         return TERMS[self.term].sentence(self.with_values({**values, THIS_NODE: "NODE"})) + when
 
     def remedy(self, values: Mapping[str, str], os_release: str) -> str:
@@ -209,7 +223,7 @@ def read_recipe(name: str, text: str) -> Recipe:
                 )
     places = {place[1] for part in used for place in _PLACE.finditer(part) if "." not in place[1]}
     places |= {found[2] for line in body.splitlines() if (found := _CONDITION.search(line))}
-    places |= {one.condition[1] for one in preconditions if one.condition}
+    places |= {when.parameter for one in preconditions for when in one.conditions}
     places |= {parameter for one in layouts for parameter in one.defaults}
     if unknown := places - {one.name for one in parameters}:
         raise Refused(f"{name} uses {' '.join(sorted(unknown))} without a line '{MARK} NAME: DESCRIPTION' for it.")
@@ -234,14 +248,15 @@ def _layout(name: str, text: str) -> Layout:
 
 def _precondition(name: str, text: str, *, is_required: bool) -> Precondition:
     words = split(text)
-    condition = (
-        tuple(word.text for word in words[:2]) if len(words) > 2 and words[0].text in ("with", "without") else ()
-    )
-    term, *arguments = [word.text for word in words[len(condition) :]] or [text]
+    rest, conditions = [word.text for word in words], []
+    while len(rest) > 2 and rest[0] in ("with", "without"):
+        word, subject, *rest = rest
+        conditions.append(When(word, *subject.partition("=")[::2]))
+    term, *arguments = rest or [text]
     if term not in TERMS:
         hint = suggest(term, TERMS) or "man hashell-recipes lists them."
         raise Refused(f"{name}: there is no precondition '{term}'. {hint}")
-    found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required, condition=condition)
+    found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required, conditions=tuple(conditions))
     if not words[-1].is_closed or not TERMS[term].accepts(found.with_values({})):
         raise Refused(f"{name}: '{text}' must have the form '{f'{term} {TERMS[term].usage}'.strip()}'.")
     return found

@@ -20,9 +20,11 @@ _TESTS: Final = {
     "is-not": "is not",
     "has": "has",
     "covers": "has a wildcard for",
+    "awaits": "waits for a number of standbys of at least",
 }
 _WITHOUT_VALUES: Final = ("set", "unset")
 _SAME: Final = dict.fromkeys(("true", "yes", "1"), "on") | dict.fromkeys(("false", "no", "0"), "off")
+_STANDBYS: Final = re.compile(r"\s*(?:any\s+|first\s+)?(\d{1,9})\s*\(", re.IGNORECASE)
 _SECRET: Final = re.compile(r"pass|auth|conninfo|secret|key|^user")
 
 
@@ -45,6 +47,8 @@ class _Test(msgspec.Struct, frozen=True):
             return bool(value) == (self.how == "set")
         if self.how == "covers":
             return any(part in _wildcards(server, ip) for ip in self.values for part in re.split(r"[ \t,]+", value))
+        if self.how == "awaits":
+            return any(one.isdecimal() and _standbys(value) >= float(one) for one in self.values)
         if self.how == "has":
             parts = re.split(r"[ \t,]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
             parts += [piece for part in parts for piece in part.split(";")]
@@ -101,6 +105,13 @@ def _wildcards(server: str, ip: str) -> tuple[str, ...]:
         return ("*", "::" if ":" in ip else "0.0.0.0")  # noqa: S104 - nothing is bound here
     words = ("::*", "::") if ":" in ip else ("*", "0.0.0.0")  # noqa: S104 - nothing is bound here
     return (*words, *(f"-{word}" for word in words))
+
+
+def _standbys(names: str) -> int:
+    """For how many standbys PostgreSQL waits with this synchronous_standby_names. A plain list means one."""
+    if found := _STANDBYS.match(names):
+        return int(found[1])
+    return 1 if names.strip() else 0
 
 
 def _plain(value: str) -> str:

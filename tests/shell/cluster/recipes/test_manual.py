@@ -55,8 +55,9 @@ def test_the_real_agents_accept_each_line_without_a_warning(line: str, tmp_path:
 )
 def test_the_settings_are_those_that_the_recipe_asks_for(nodes: Nodes, name: str, file: str, containing: str) -> None:
     recipe = (Path(BUILT_IN) / f"{name}.crm").read_text()
-    lines = re.findall(r"^#: ((?:needs|advises) setting .*)", recipe, flags=re.MULTILINE)
-    header = ("ip=10.0.0.9: x", "port=6379: x", f"confdir={EACH}: x", f"config={EACH}/conf: x", *lines)
+    lines = re.findall(r"^#: ((?:needs|advises) (?:without \S+ )?setting .*)", recipe, flags=re.MULTILINE)
+    header = ("ip=10.0.0.9: x", "port=6379: x", f"confdir={EACH}: x", f"config={EACH}/conf: x")
+    header += ("sync-standbys=1: x", "appendonly=yes: x", *lines)
     nodes.write({file: ""})
     assert nodes.findings(*header, nodes=("node1",))
     documents = re.findall(r"(?s)\.co?nf <<'?END'?\n(.*?)\nEND", DATABASES.replace(r"\$(hostname -s)", "node1"))
