@@ -99,11 +99,16 @@ def test_a_backup_is_private_replaces_nothing_and_says_what_it_lacks(lab: Hashel
     assert path.read_bytes() == before
     sh(lab, "node3", "systemctl stop ssh")
     try:
-        piped = lab.shell("node2", "cluster", "backup", "-").ok()
+        piped = lab.shell("node2", "cluster", "backup", "-")
+        nightly = lab.shell("node2", "cluster", "backup", str(path), "--force")
+        partial = lab.shell("node2", "cluster", "backup", f"{lab.shared}/partial", "--force")
         refused = restore(lab, "all", "--force")
     finally:
         sh(lab, "node3", "systemctl start ssh")
-    assert "secrets of node3 are missing" in piped.err
+    for ran in (piped, nightly, partial):
+        assert (ran.code, "secrets of node3 are missing" in ran.err) == (1, True), ran.err
+    assert path.read_bytes() == before
+    assert read_backup((lab.shared / "partial").read_bytes(), "the file").unread == ("node3",)
     assert read_backup(piped.out.encode(), "the pipe").nodes == {
         name: saved(lab).nodes[name] for name in ("node1", "node2")
     }

@@ -156,7 +156,10 @@ class Recorder:
         pack(PLACE / "home", self.out / "shadows.tar.xz")
 
     def write_backup(self) -> None:
-        (self.out / "cluster.backup").write_text(self.shell("cluster", "backup", "-"))
+        """The other nodes have no ssh, so the backup is partial, and the exit code may be 1."""
+        ran = run_program("hashell", "--socket", str(self.node.socket), "cluster", "backup", "-", root=self.root)
+        assert ran.out, ran.err
+        (self.out / "cluster.backup").write_text(ran.out)
 
     def write_stopped(self) -> None:
         with Reader(self.cluster, "node1") as reader:  # The shell would need minutes for so many commits.

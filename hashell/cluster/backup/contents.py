@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from hashell.cluster.config_files import CONFIG_NAME
 from hashell.cluster.sbd.prepare import SavedSbd
 from hashell.errors import Refused
+from hashell.files import read_bytes
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.model.names import NODE
@@ -90,6 +91,21 @@ class Backup(msgspec.Struct, frozen=True, kw_only=True):
     def members(self) -> tuple[str, ...]:
         """All nodes, in the order of their names."""
         return tuple(sorted((*self.electorate.votes, *self.remotes)))
+
+    @property
+    def unread(self) -> tuple[str, ...]:
+        """The nodes whose files and secrets it lacks."""
+        return tuple(name for name in self.members if name not in self.nodes)
+
+
+def may_replace(backup: Backup, file: str, *, has_quorum: bool) -> bool:
+    """Would nothing be lost if the backup replaced this file? Without a quorum, its configuration may be older."""
+    if not has_quorum:
+        return False
+    try:
+        return not backup.unread or set(backup.unread).isdisjoint(read_backup(read_bytes(file), file).nodes)
+    except Refused:
+        return False
 
 
 def is_file_name(name: str) -> bool:

@@ -39,10 +39,10 @@ def cluster_backup(session: Session, file: NewFile) -> Outcome:
     The backup contains the configuration, the votes, and every node's hashelld.toml, keys and secrets. It is not
     encrypted, and only its owner can read it. An existing file is replaced only with --force.
 
-    Run the command as root. It reads the other nodes over ssh, and skips unreachable nodes with a warning. See
-    hashell-backup(7).
+    Run the command as root. It reads the other nodes over ssh. If it cannot read one, or this node has no quorum, the
+    backup is partial: it replaces no file that may have more, and the exit code is 1. See hashell-backup(7).
     """
-    from hashell.cluster.backup.contents import backup_text, read_backup
+    from hashell.cluster.backup.contents import backup_text, may_replace, read_backup
     from hashell.cluster.backup.take import take
     from hashell.cluster.backup.words import contents_data, contents_text
 
@@ -51,6 +51,8 @@ def cluster_backup(session: Session, file: NewFile) -> Outcome:
     if file != "-" and is_pipe_or_terminal(file):
         raise Refused(f"{file} is not a file. To write a backup to standard output, name - as its file.")
     backup = take(session)
+    has_quorum = session.status().quorum.has_quorum
+    is_partial = bool(backup.unread) or not has_quorum
     text = backup_text(backup)
     if len(text) > BYTES_MAX:
         raise Refused(f"No backup was made: with more than {BYTES_MAX >> 20} MiB, it could not be read again.")
@@ -58,11 +60,18 @@ def cluster_backup(session: Session, file: NewFile) -> Outcome:
     if file == "-":
         session.intend("write a backup to standard output")
         told = "\n".join(f"warning: {one}" for one in backup.missing)
-        return Listing(text=text, language="text", told=told, data=contents_data(backup))
-    if not write_file(file, text, Writing.INSTALL_OVER_FILE if session.options.force else Writing.CREATE):
+        return Listing(text=text, language="text", told=told, data=contents_data(backup), exit_code=int(is_partial))
+    replaces = session.options.force and may_replace(backup, file, has_quorum=has_quorum)
+    if not write_file(file, text, Writing.INSTALL_OVER_FILE if replaces else Writing.CREATE):
+        if is_partial:
+            kept = f"{file} was kept, because the new backup is partial. To save that anyway, name a new file."
+            raise Refused("\n  ".join((kept, *backup.missing)))
         raise Refused(f"{file} already exists. Nothing was written; --force replaces it.")
     data = {**contents_data(backup), "path": file}
-    return Message(text=f"Wrote {file}:\n{contents_text(backup)}", data=data, warnings=backup.missing)
+    what = f"a partial backup to {file}" if is_partial else file
+    return Message(
+        text=f"Wrote {what}:\n{contents_text(backup)}", data=data, warnings=backup.missing, is_bad=is_partial
+    )
 
 
 @command(

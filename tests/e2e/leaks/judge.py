@@ -26,6 +26,7 @@ FAILING: Final = {
     "hashell configure verify": "x-plain",
     "hashell cluster readiness": "Not ready",
     "hashell resource rebuild": "not a promotable clone",
+    "hashell cluster backup": "partial",
     "hashell cluster replace": "another daemon",
     "hashell cluster reconfigure": "another daemon",
     "hashell cluster rolling": "another daemon",

@@ -308,7 +308,7 @@ def test_a_released_cluster_is_backed_up_with_the_votes_that_it_has(mixed: Mixed
     mixed.shell("node1", "cluster", "quorum", "votes", "node2", "2")
     mixed.shell("node1", "cluster", "quorum", "set", "auto_tie_breaker", "highest")
     mixed.shell("node1", "--force", "configure", "property", "$id=hashell-rolling", "rolling-stage=standby")
-    backup = read_backup(mixed.shell("node1", "cluster", "backup", "-").out.encode(), "the backup")
+    backup = read_backup(mixed.cluster["node1"].shell("cluster", "backup", "-").out.encode(), "the backup")
     assert backup.electorate.votes == {"node1": 1, "node2": 2, "node3": 1}
     assert backup.electorate.tie_order == ("highest",)
     assert backup.nodes["node1"].files["secrets/page"].content == f"{PAGE}\n".encode()

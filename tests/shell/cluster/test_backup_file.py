@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.cluster.backup.contents import backup_text, read_backup
+from hashell.cluster.backup.contents import Backup, backup_text, may_replace, read_backup
 from hashell.cluster.backup.layout import layout_of
 from hashell.errors import Refused, Usage
 from hashell.files import Writing, write_file
@@ -236,3 +236,27 @@ def test_a_published_file_replaces_another_only_if_it_is_to(tmp_path: Path) -> N
     assert sorted(tmp_path.iterdir()) == [path, link]
     with pytest.raises(Refused, match="not a plain file"):
         write_file(tmp_path, "four", Writing.INSTALL_OVER_FILE)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "has_quorum", "is_replaced"),
+    [
+        ("", "", True, True),
+        ("node3", "", True, True),
+        ("node3", "node3", True, True),
+        ("", "node3", True, False),
+        ("node2", "node3", True, False),
+        ("", "", False, False),
+    ],
+)
+def test_a_backup_replaces_none_that_has_more(
+    tmp_path: Path, old: str, new: str, *, has_quorum: bool, is_replaced: bool
+) -> None:
+    def without(node: str) -> Backup:
+        backup = sample()
+        return replace(backup, nodes={name: backup.nodes["node1"] for name in backup.members if name != node})
+
+    file = tmp_path / "backup"
+    assert may_replace(without(new), str(file), has_quorum=has_quorum) == (has_quorum and not new)
+    file.write_text(backup_text(without(old)))
+    assert may_replace(without(new), str(file), has_quorum=has_quorum) == is_replaced
