@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of
 from hashell.configuration.objects import obstacles_to, resource_of, settle
-from hashell.configuration.restarts import check_not_stopped, stop_edits, stopped_for_restart
+from hashell.configuration.restarts import check_not_stopped, check_primaries_stay, stop_edits, stopped_for_restart
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_candidates
 from hashell.grammar.registry import command
@@ -57,7 +57,7 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
 
     The target-role is restored afterwards, even after a failure or an interruption. If the shell is killed or its node
     dies, hashelld restores it. Several resources all stop before any starts again. An unmanaged resource cannot be
-    restarted.
+    restarted. A restart that would stop a primary of PostgreSQL needs --force: see hashell-databases(7).
 
     A stopped resource has no stickiness, so it may start on another node. At a terminal, you are asked first. To keep
     it where it is, bind it there with `resource move --keep`.
@@ -148,6 +148,7 @@ def _intend(
     for name in names:
         _check_stoppable(session, name, stop, node)
     _check_startable(session, stop)
+    check_primaries_stay(session, stop)
     cib, where = session.applied().cib, f" on {node}" if node else ""
     session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
     session.intend(

@@ -60,10 +60,11 @@ def restart(session: Session, call: Call) -> Reply:
 
 def _stop_once(session: Session, names: list[ResourceId]) -> None:
     """Stop the resources, and give them their target-role back. Raises `Failed` if one does not stop."""
-    from hashell.configuration.restarts import check_not_stopped, stop_edits, stopped_for_restart
+    from hashell.configuration.restarts import check_not_stopped, check_primaries_stay, stop_edits, stopped_for_restart
     from hashell.status.unmet_changes import complain
 
     cib = session.applied().cib
+    check_primaries_stay(session, stop_edits(cib, names))
     session.running.gate = Gate().admit
     session.running.meant_to_stop = frozenset(names)
     session.running.goals = tuple(Goal(Want.STOPPED, name) for name in names)

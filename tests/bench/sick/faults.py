@@ -244,7 +244,7 @@ FAULTS = {
         POSTGRESQL,
         (
             on_all(f"echo 'max_connections = 80' >{CONFIG}/conf.d/lower.conf"),
-            on_other("systemd-run hashell --yes resource restart db-ha"),
+            on_other("systemd-run hashell --yes --force resource restart db-ha"),
         ),
         watch_s=30,
         limit_s=90,
