@@ -7,14 +7,17 @@ The stickiness of all resources that must run together counts, so all of them ge
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from bisect import bisect_left
+from calendar import timegm
+from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from hashell.configuration.changes import set_at_once
-from hashell.configuration.lifetimes import now_of
+from hashell.configuration.lifetimes import moment_of, now_of
 from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.outcomes import Message
@@ -33,7 +36,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Resource, value_of, with_value
-from hashelld.model.rule import DateSpan, DateTest, Rule
+from hashelld.model.rule import Condition, DateSpan, DateTest, Rule
 from hashelld.model.score import INFINITY, Score, format_score, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy.active import observed
@@ -47,6 +50,8 @@ STICKINESS: Final = "resource-stickiness"
 RECHECK_MS: Final = 60_000
 DAY_MINUTES: Final = 24 * 60
 HOME_SCORE: Final = 100
+ZONE_YEARS: Final = 10
+"""For so many years, a window follows the changes of the clocks."""
 _WINDOW, HOME, RECHECK_ID = "-failback-window", "-failback-home", "failback-recheck"
 
 
@@ -71,10 +76,50 @@ class Hours(msgspec.Struct, frozen=True):
     def rule(self) -> Rule:
         """A rule that holds from the beginning until just before the end."""
         parts = [(self.begin, self.end)] if self.begin < self.end else [(self.begin, DAY_MINUTES), (0, self.end)]
-        tests = tuple(
+        return _any_of(
             DateTest(operation="date_spec", spec=DateSpan(fields=one)) for part in parts for one in _specs(*part)
         )
-        return Rule(conditions=tests, operator="or" if len(tests) > 1 else None)
+
+
+def _in_utc(hours: Hours, now_ms: int, notes: list[str]) -> Rule:
+    """A rule for these hours of this machine's clock. It spells out when that changes, so no DC needs the zone."""
+    year = time.gmtime(now_ms / 1000).tm_year
+    begin, end = (timegm((one, 1, 1, 0, 0, 0)) for one in (year, year + ZONE_YEARS))
+    changes = list(_clock_changes(begin, end))
+    if not changes:
+        utc = hours.shifted(-_offset(begin))
+        if utc != hours:
+            notes.append(f"The rule says between {utc} UTC.")
+        return utc.rule()
+    periods = {_offset(begin): [DateTest(operation="lt", end=moment_of(changes[0] * 1000))]}
+    for start, following in pairwise(changes):
+        period = DateTest(operation="in_range", start=moment_of(start * 1000), end=moment_of((following - 1) * 1000))
+        periods.setdefault(_offset(start), []).append(period)
+    last = DateTest(operation="gt", start=moment_of((changes[-1] - 1) * 1000))
+    periods.setdefault(_offset(changes[-1]), []).append(last)
+    notes.append(f"The rule is in UTC, and follows this machine's daylight saving time until {year + ZONE_YEARS}.")
+    seasons = (
+        Rule(conditions=(hours.shifted(-offset).rule(), _any_of(tests)), operator="and")
+        for offset, tests in periods.items()
+    )
+    return _any_of(seasons)
+
+
+def _any_of(conditions: Iterable[Condition]) -> Rule:
+    all_ = tuple(conditions)
+    return Rule(conditions=all_, operator="or" if len(all_) > 1 else None)
+
+
+def _offset(at_s: int) -> int:
+    """The minutes by which this machine's clock is ahead of UTC."""
+    return time.localtime(at_s).tm_gmtoff // 60
+
+
+def _clock_changes(begin_s: int, end_s: int) -> Iterator[int]:
+    """The first second of each new offset."""
+    for day, following in pairwise(range(begin_s, end_s, DAY_MINUTES * 60)):
+        if (old := _offset(day)) != _offset(following):
+            yield day + bisect_left(range(day, following), 1, key=lambda at: abs(_offset(at) - old))
 
 
 def _specs(begin: int, end: int) -> Iterator[tuple[tuple[str, str], ...]]:
@@ -229,8 +274,15 @@ def _is_window(meta: AttributeSet) -> bool:
         parse_score(meta.score or "0") == INFINITY
         and [pair.name for pair in meta.pairs] == [STICKINESS]
         and bool(tests)
-        and all(isinstance(test, DateTest) and test.spec is not None for test in tests)
+        and all(map(_names_hours, tests))
     )
+
+
+def _names_hours(test: Condition) -> bool:
+    """Is it a `date_spec`, or the rule of a season, which begins with one?"""
+    if isinstance(test, Rule):
+        return any(map(_names_hours, test.conditions[:1]))
+    return isinstance(test, DateTest) and test.spec is not None
 
 
 def _without_windows(cib: Cib, together: list[Item]) -> Cib:
@@ -246,11 +298,10 @@ def _without_windows(cib: Cib, together: list[Item]) -> Cib:
 def _with_window(session: Session, cib: Cib, together: list[Item], hours: Hours, notes: list[str]) -> Cib:
     """No stickiness in these hours. Pacemaker reads rules in local time, hashelld in UTC."""
     if session.view().is_of_pacemaker:
-        cib = _waking(cib, hours, notes)
-    elif offset := time.localtime(now_of(session) / 1000).tm_gmtoff // 60:
-        hours = hours.shifted(-offset)
-        notes.append(f"The rule says between {hours} UTC, and does not follow daylight saving time.")
-    window = AttributeSet((NvPair(STICKINESS, "0"),), score="INFINITY", rules=(hours.rule(),))
+        cib, rule = _waking(cib, hours, notes), hours.rule()
+    else:
+        rule = _in_utc(hours, now_of(session), notes)
+    window = AttributeSet((NvPair(STICKINESS, "0"),), score="INFINITY", rules=(rule,))
     edits = (
         Put(replace(one, meta=(*one.meta, replace(window, id=f"{one.id}{_WINDOW}")))) for one in _bearers(cib, together)
     )

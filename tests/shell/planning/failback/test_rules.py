@@ -197,3 +197,25 @@ def test_wrong_words_are_explained(words: str, told: str):
     with pytest.raises(HashellError, match=told) as error:
         Cluster(WEB + VIP).run(f"resource failback {words}")
     assert error.value.exit_code == 2
+
+
+@pytest.mark.parametrize(
+    "zone",
+    ["CET-1CEST,M3.5.0,M10.5.0/3", "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", "EST5EDT,M3.2.0,M11.1.0"],
+    indirect=True,
+)
+@pytest.mark.parametrize(("words", "hours"), [("02:00 04:00", (2, 3)), ("23:00 01:00", (23, 0))])
+def test_the_hours_stay_local_when_the_clocks_change(words: str, hours: tuple[int, ...]):
+    first = Cluster(WEB)
+    first.run(f"resource failback web auto --between {words}")
+    assert "Nothing to change" in first.said(f"resource failback web auto --between {words}")
+    cluster = Cluster(first.run("configure show").text, base="")
+    (rule,) = (rule for one in cluster.client.cib.find("web").meta for rule in one.rules)
+    start_s, day_s = cluster.client.now_ms // 1000, 86_400
+    days = range(start_s, start_s + 9 * 365 * day_s, day_s)
+    changes = [day for day in days if time.localtime(day).tm_gmtoff != time.localtime(day + day_s).tm_gmtoff]
+    for day in (*changes[:2], *changes[-2:]):
+        for at in range(day - day_s, day + 2 * day_s, 1800):
+            assert holds(rule, Facts(at * 1000)) == (time.localtime(at).tm_hour in hours), time.ctime(at)
+    cluster.run("resource failback web manual")
+    assert "rule" not in shown(cluster, "web")
