@@ -190,7 +190,8 @@ TOPICS: Final = (
         text="Most servers only need their systemd unit, in a group after their disk and address. The agents below "
         "come with {package resource-agents}.",
         steps=(
-            ("Samba: add its unit, and keep the shares and /var/lib/samba on a shared disk",
+            ("Samba: set sync always = yes in smb.conf, or a power cut loses files that clients have closed. Then add "
+             "its unit, and keep the shares and /var/lib/samba on a shared disk",
              "script run service id=files unit={system.samba_unit} ip=192.0.2.10"),
             ("MySQL or MariaDB: replicate with Galera, or run one server on a shared disk", "script show galera",
              "ra info ocf:heartbeat:mysql"),
