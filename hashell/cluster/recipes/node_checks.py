@@ -20,6 +20,7 @@ from ipaddress import (
 
 from hashell.client.agents import OWN_PROVIDER, default_places
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
+from hashell.configuration.booth_conf import tickets_in
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.model.agents.units import unit_files
 from hashelld.model.wording import listed, stated
@@ -98,6 +99,13 @@ def booth_user(facts: Facts) -> None:
     """The user of boothd can ask the cluster for its tickets. boothd itself would not complain if it could not."""
     if said := facts.lines("tickets", SOCKET_DEFAULT):
         raise Unmet(f"hacluster cannot run crm_ticket: {said[-1]}")
+
+
+def booth_delays(facts: Facts, path: str) -> None:
+    """No ticket goes to the other site as soon as it expires, which is when this site begins to stop its services."""
+    tickets = tickets_in(facts.text(path))
+    if hasty := [name for name, one in tickets.items() if not (one.has_delay or one.is_manual)]:
+        raise Unmet(f"{path} has no acquire-after for {listed(hasty)}, so a failover would run a service at both sites")
 
 
 def address_of(text: str) -> IPv4Address | IPv6Address:

@@ -101,6 +101,12 @@ TERMS: Final = {
         "it must exist, belong to haclient, and be able to run hashell's Python: see man hashell-sites",
         on_node=node_checks.booth_user,
     ),
+    "booth-delays": Term(
+        "FILE",
+        "each ticket in {0} that can expire has an acquire-after",
+        "set it below each ticket, to more seconds than the services need to stop: see TIMERS in man hashell-sites",
+        on_node=node_checks.booth_delays,
+    ),
     "postgresql-off": Term(
         "DIRECTORY",
         "systemd does not start the server of {0} at boot",

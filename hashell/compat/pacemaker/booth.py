@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 import syslog
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from hashell.configuration.booth_conf import tickets_in
 from hashelld.config.reading import content_of
 from hashelld.model.number import is_number
 
@@ -17,9 +17,7 @@ OWNER, EXPIRES, TERM = "owner", "expires", "term"
 """The attributes that boothd writes with every grant and revocation."""
 HANDLER_VARIABLE: Final = "BOOTH_TICKET"
 """boothd sets it for a `before-acquire-handler`."""
-_DEFAULTS: Final = "__defaults__"
 _ROUNDING_S: Final = 2
-_SETTING: Final = re.compile(r"""\s*(ticket|mode)\s*=\s*["']?([^\s"'#]+)""")
 
 
 def is_without_end(ticket: str, expires: str, now_s: int, folder: Path = FOLDER) -> bool:
@@ -30,22 +28,11 @@ def is_without_end(ticket: str, expires: str, now_s: int, folder: Path = FOLDER)
     """
     if not is_number(expires) or int(expires) > now_s + _ROUNDING_S:
         return False
-    modes = set()
+    definitions = []
     for path in filter(Path.is_file, folder.glob("*.conf")):
         with suppress(OSError):
-            modes.add(modes_in(content_of(path).decode(errors="replace")).get(ticket))
-    return modes - {None} == {"manual"}
-
-
-def modes_in(text: str) -> dict[str, str]:
-    """The mode of each ticket of a booth.conf."""
-    modes: dict[str, str] = {}
-    ticket = _DEFAULTS
-    for key, value in (found.groups() for line in text.split("\n") if (found := _SETTING.match(line))):
-        if key == "ticket":
-            ticket = value
-        modes[ticket] = value.lower() if key == "mode" else modes.get(_DEFAULTS, "automatic")
-    return modes
+            definitions.append(tickets_in(content_of(path).decode(errors="replace")).get(ticket))
+    return {one.is_manual for one in definitions if one} == {True}
 
 
 def log_failure(text: str) -> None:

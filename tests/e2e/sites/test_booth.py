@@ -93,7 +93,7 @@ def test_a_site_that_is_back_before_its_grant_has_expired_waits_for_booth(tmp_pa
 
 
 def test_each_loss_policy_does_what_the_simulation_said(tmp_path: Path):
-    tickets = "".join(f"ticket = {name}\n" for name in ("stop", "freeze", "demote"))
+    tickets = "".join(f"ticket = {name}\nacquire-after = 5\n" for name in ("stop", "freeze", "demote"))
     with Sites(tmp_path, f"{tickets}ticket = fence\nmode = manual\n", POLICIES, has_second=True) as sites:
         (first,) = (name for name in (A, SECOND) if sites[name].pids_of("boothd"))
         (other,) = {A, SECOND} - {first}

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.errors import Refused
 from tests.shell.cluster.recipes.nodes import EACH, Nodes
@@ -251,3 +252,23 @@ def test_a_node_that_does_not_answer_passes_nothing(nodes: Nodes, *, is_damaged:
 def test_a_wrong_precondition_is_refused(line: str, message: str) -> None:
     with pytest.raises(Refused, match=message):
         read_recipe("ours", f"#: Ours\n#: {line}\n")
+
+
+@pytest.mark.parametrize(
+    ("text", "hasty"),
+    [
+        ('ticket = "shop"\n    expire = 120\n', "shop"),
+        ("ticket = shop\nacquire-after = 0\nticket=mail\nacquire-after=000ms\n", "shop and mail"),
+        ("ticket = __defaults__\nacquire-after = 60\nticket = shop\n# acquire-after = 60\n", "shop"),
+        ("ticket = shop\r\n\tacquire-after = 100\r\nticket = mail\r\n", "mail"),
+        ('ticket = shop\nacquire-after = "60" # seconds\nticket = mail\nmode = MANUAL\n', ""),
+        ("ticket = __defaults__\nmode = manual\nticket = shop\nticket = mail\nmode = automatic\n", "mail"),
+    ],
+)
+def test_booth_must_wait_until_the_other_site_has_stopped(nodes: Nodes, text: str, hasty: str) -> None:
+    recipe = (Path(BUILT_IN) / "booth-site.crm").read_text()
+    lines = [line.removeprefix("#: ") for line in recipe.splitlines() if "needs" in line and "{config}" in line]
+    nodes.write({"booth.conf": text})
+    found = nodes.findings(f"config={EACH}/booth.conf: x", *lines, nodes=ONE)
+    harm = f"on node1: booth.conf has no acquire-after for {hasty}, so a failover would run a service at both sites"
+    assert found == ([harm] if hasty else [])
