@@ -72,7 +72,7 @@ class _Links:
         self._assign()
         for at, (path, found) in enumerate(zip(self._paths, self._found, strict=True)):
             is_told = any(_shares_interface(path, other) and other.link == path.link for other in self._paths[:at])
-            self._tell_path(path, found, warns=not is_told)
+            self._tell_path(path, found, warns=not is_told, is_serving=bool(logs_in))
         for link in named:
             self._tell_named(link)
         if not logs_in:
@@ -155,7 +155,7 @@ class _Links:
                 is_seen = path.interfaces.keys() & self.known.machines.keys()
                 path.link = next(twins, {}) or ({} if has_clue or is_seen else next(spare, {}))
 
-    def _tell_path(self, path: OldPath, found: Link, *, warns: bool) -> None:
+    def _tell_path(self, path: OldPath, found: Link, *, warns: bool, is_serving: bool) -> None:
         known, place = self.known, _place(path, found, self.known)
         if not path.link and found in self._surplus:
             path.entry.notice(f"{_TOO_MANY}, so {place} is left out: it cannot stand in for them", warns=warns)
@@ -180,7 +180,10 @@ class _Links:
                 one.entry.notice(f"{one.text} is left out: the link has {path.link[one.node]} for {one.node}")
             else:
                 text = "is not a node of the new cluster; if it should be one, add NAME="
-                one.entry.notice(f"{one.entry.word} {one.text} {text}{one.text}")
+                # A peer that is left out of a move hears nobody any more, and takes the addresses over.
+                peers = {other.text for other in path.written if one.peer_of and other.peer_of == one.peer_of}
+                tell = one.entry.lose if is_serving and len(peers) >= len(known.nodes) else one.entry.notice
+                tell(f"{one.entry.word} {one.text} {text}{one.text}")
 
     def _lost(self, path: OldPath, found: Link, place: str) -> str:
         """Which protection is lost with a path, and how to get it back."""

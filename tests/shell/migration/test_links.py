@@ -369,3 +369,20 @@ def test_an_export_for_keepalived_names_a_link_that_no_instance_has(tmp_path: Pa
     said = export(tmp_path, "keepalived", made.toml, made.configuration, addresses=usual(1))
     assert sum("left out: VRRP speaks only" in warning for warning in said.warnings) == 2
     assert "unicast" not in (tmp_path / "left/n1/keepalived.conf").read_text()
+
+
+@pytest.mark.parametrize(
+    ("kind", "text", "seen", "is_lost"),
+    [
+        ("keepalived", vrrp(0, block("unicast_peer", "192.0.2.2; 192.0.2.3")), by_ssh(), True),
+        ("keepalived", vrrp(0, block("unicast_peer", "192.0.2.1; 192.0.2.2")), by_ssh(), False),
+        ("keepalived", vrrp(0, block("unicast_peer", "192.0.2.2; 192.0.2.3")), Seen(), False),
+        ("heartbeat", "ucast eth0 192.0.2.3\n", by_ssh(), False),
+    ],
+    ids=["left out", "all named", "only files", "an old address"],
+)
+def test_services_do_not_move_while_a_peer_is_left_out(tmp_path: Path, kind: str, text: str, seen: Seen, is_lost: bool):
+    order = Order(path=str(write(tmp_path, kind, text)), own="n1", addresses=FIRST, seen=seen)
+    made = convert(kind, order, lambda name: HOSTS.get(name, ""))
+    assert made.errors == ()
+    assert ["add NAME=192.0.2.3" in one for one in made.losses] == ([True] if is_lost else [])
