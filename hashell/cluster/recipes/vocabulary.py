@@ -89,7 +89,7 @@ TERMS: Final = {
         between_nodes=node_checks.same_disk,
     ),
     "setting": Term(
-        "postgresql|mariadb|redis FILE NAME set|unset|is|is-not|has|covers [VALUE…] [or NAME …]",
+        "postgresql|mariadb|redis FILE NAME set|unset|is|is-not|has|covers|awaits [VALUE…] [or NAME …]",
         setting_tests.sentence,
         on_node=setting_tests.check,
         takes=setting_tests.is_valid,
