@@ -175,6 +175,14 @@ class _Case:
             gained = served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
+        # A plan ends only one doubt about a resource that runs nowhere. The other nodes get their stops afterwards.
+        for item in self.items:
+            if item.history_id in failed and not item.active and len(item.awaits_answer_on) > 1:
+                first, *later = item.awaits_answer_on
+                some = frozenset([(item.history_id, self._situation.node_id(first))])
+                gained = served(*self._trial(self._without(later), Choices(released=some))) - self._served
+                if any(name == item.history_id for name, _ in gained):
+                    return some
         return frozenset()
 
     def _is_idle(self, item: Item) -> bool:

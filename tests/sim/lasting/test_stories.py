@@ -206,6 +206,23 @@ def test_a_node_that_has_lost_a_file_in_a_maintenance_prevents_no_failover(seed,
     assert cluster.serving(WEB) == [spare]
 
 
+@pytest.mark.parametrize("may_start", [True, False])
+def test_two_nodes_that_have_lost_a_file_are_fenced_only_if_a_third_can_then_start_what_is_down(may_start):
+    with checked(make_world(1, 5), (WEB,)) as cluster:
+        active, first, second, *spares = roles(cluster)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.give(Fault(Symptom.UNCALLABLE, "web"), [active, first, second])
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(10_000)
+        assert not rebooted(cluster)
+        if not may_start:
+            cluster.ban("web", spares)
+        cluster.crash(active)
+    fenced = {*rebooted(cluster)} - {active}
+    assert (fenced, len(cluster.serving(WEB))) == (({first, second}, 1) if may_start else (set(), 0))
+
+
 @pytest.mark.release
 @pytest.mark.parametrize("then", ["nothing", "cleanup", "daemon", "dc", "death"])
 @pytest.mark.parametrize("where", ["old", "new", "all"])
