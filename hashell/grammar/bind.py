@@ -16,6 +16,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import Word, join, split
 from hashelld.model.duration import parse_duration
+from hashelld.utf8 import as_path
 
 
 COMMON: Final = {
@@ -391,7 +392,7 @@ class _Binder:
     def _value(self, word: Word, text: str, parameter: Parameter) -> object:
         kind = parameter.kind
         try:
-            value = kind.parse(text)
+            value = kind.parse(as_path(text) if kind.is_path else text)
         except BadWord as bad:
             similar = suggestion(text, (one.text for one in kind.words))[1] if word.text == text else ""
             self._wrong(word, f"{parameter.name}: {bad}", meant=similar)

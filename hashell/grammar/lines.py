@@ -20,6 +20,7 @@ from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
 from hashell.grammar.syntax import KEYWORDS
 from hashell.grammar.words import Word, split
+from hashelld.utf8 import as_path
 
 
 _SHORT: Final = ("-y", "-w", "-F")
@@ -60,7 +61,7 @@ def first_step(line: str, level: str, *, takes_programs: bool = True) -> Step:
     names = split(f"> {after[:end]}")[1:]
     if not command or len(names) != 1 or not names[0].text or not names[0].is_closed:
         raise Usage(f"{sign} needs a command before it, and the name of one file after it: status {sign} FILE")
-    return Step(command=command, file=names[0].text, appends=sign == ">>", rest=after[end + 1 :].strip())
+    return Step(command=command, file=as_path(names[0].text), appends=sign == ">>", rest=after[end + 1 :].strip())
 
 
 class Part(msgspec.Struct, frozen=True):

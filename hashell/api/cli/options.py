@@ -8,6 +8,7 @@ import msgspec
 
 from hashell.errors import Usage
 from hashelld.model.duration import parse_duration
+from hashelld.utf8 import as_path
 
 
 TAB: Final = "--tab"
@@ -73,6 +74,8 @@ def parse(argv: list[str]) -> Arguments:
             arguments.wants_names |= name == "--names"
         else:
             raise Usage(f"unknown option {word}; hashell --help lists them")
+    for name in arguments.values.keys() & {"cib", "file", "socket"}:
+        arguments.values[name] = as_path(arguments.values[name])
     arguments.words = rest
     _check(arguments)
     return arguments

@@ -18,6 +18,7 @@ from hashell.api.host.needs import Needs
 from hashell.errors import Refused
 from hashell.files import Writing, read_bytes
 from hashell.grammar.kinds import Use
+from hashelld.utf8 import as_path
 
 
 _OWN_NAMES: Final = "hashell-"
@@ -42,7 +43,7 @@ def answer(needs: Needs, ask: AskFile) -> Answer:
     """Do what the host asks for, if the user has named that file for it."""
     try:
         with files.unwritten() if ask.is_dry else nullcontext():
-            return Answer(ask.number, _done(needs, ask, as_text(ask.path)))
+            return Answer(ask.number, _done(needs, ask, as_path(as_text(ask.path))))
     except files.NotWritten as failure:
         return Answer(ask.number, refusal=as_bytes(failure.reason), is_unwritten=True)
     except Refused as refusal:

@@ -56,6 +56,7 @@ from hashell.files import NotWritten, name_of
 from hashell.settings import HOST, PACEMAKER
 from hashell.start import run_program
 from hashelld.config.reading import text_in
+from hashelld.utf8 import as_path
 from hashelld.wire.client import GetStatus
 
 
@@ -269,7 +270,7 @@ class _Caller:
 
     def __init__(self, relay: Channel, request: Request) -> None:
         self._relay = relay
-        self._paths = frozenset(PurePath(as_text(path)) for path in request.paths)
+        self._paths = frozenset(PurePath(as_path(as_text(path))) for path in request.paths)
         self._names_file = request.names_file
         self._number = 0
 

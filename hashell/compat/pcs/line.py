@@ -9,6 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.compat.pcs.refusal import BadOption, PcsRefused
+from hashelld.utf8 import as_path
 
 
 _FLAGS: Final = frozenset(
@@ -119,6 +120,7 @@ def parse(argv: Iterable[str]) -> Line:
             if not equals and not rest:
                 raise BadOption(f"option {name} requires argument")
             value = value if equals else rest.pop(0)
+            value = as_path(value) if name == "-f" else value
             if options.setdefault(name, value) != value:
                 raise PcsRefused(f"{name} can only be used once")
         else:

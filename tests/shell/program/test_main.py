@@ -234,6 +234,27 @@ def test_text_is_utf8_whatever_the_locale_says(tmp_path, locale):
     assert shown.stdout == path.read_text(encoding="utf-8") == 'node n1 description="Büro€"\n'
 
 
+@pytest.mark.world(WIDE)
+@pytest.mark.parametrize("name", ["größe€".encode(), b"gr\xf6\xdfe"])
+def test_a_file_has_the_name_that_was_typed_whatever_the_locale_says(tmp_path, name):
+    other = os.environ | {"LC_ALL": WIDE.locale, "PYTHONUTF8": "0"}
+    path = tmp_path / f"{os.fsdecode(name)}.crm"
+    path.write_text("node n1\n")
+    Path(f"{path}.script").write_text("configure show\n")
+    for words in (("configure", "show"), ("-f", f"{path}.script")):
+        assert in_a_process("--cib", str(path), *words, env=other).stdout == "node n1\n"
+
+
+@pytest.mark.world(WIDE)
+def test_so_has_a_file_that_a_command_names(tmp_path):
+    other = os.environ | {"LC_ALL": WIDE.locale, "PYTHONUTF8": "0"}
+    path = tmp_path / "größe.xml"
+    script = f"configure node n1\nconfigure save {path}.saved\nconfigure show > {path}.shown\n"
+    assert in_a_process("--cib", str(path), "-f", "-", input=script, env=other, encoding="utf-8").stderr == ""
+    assert {one.name for one in tmp_path.glob("gr*")} == {"größe.xml", "größe.xml.saved", "größe.xml.shown"}
+    assert "n1" in in_a_process("pcs", "-f", str(path), "cluster", "cib", env=other).stdout
+
+
 @pytest.mark.world(SMALL)
 def test_a_byte_that_is_not_utf8_is_printed_in_any_language(tmp_path):
     """Python refuses that in every locale but C and C.UTF-8."""
