@@ -8,4 +8,10 @@ if [ -n "$unit_file" ] && ! systemctl cat "$unit" >/dev/null 2>&1; then
     systemctl daemon-reload || exit
 fi
 eval "set -- $verbs"
-systemctl "$@" "$unit" || exit
+begun=$(date +%s)
+systemctl "$@" "$unit" || {
+    code=$?
+    # systemctl does not say why a daemon has refused to start.
+    { journalctl --sync; journalctl -u "$unit" -o cat "--since=@$begun"; } 2>/dev/null | grep ^hashelld: | tail -n 1 >&2
+    exit "$code"
+}

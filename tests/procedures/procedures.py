@@ -113,7 +113,7 @@ def rotate_key(site: Site, _cluster: Cluster) -> None:
 def set_sbd_up(site: Site, cluster: Cluster) -> None:
     def start_only_here(step: str) -> None:
         """The signal can come before the other node has started its daemon. In `init`, that is left to chance."""
-        if step.startswith("restart.sh") and site.interruption is signal.SIGKILL:
+        if step.startswith("service.sh") and "_change < start" in step and site.interruption is signal.SIGKILL:
             site.stop(*site.members)
             site.start(HERE)
 

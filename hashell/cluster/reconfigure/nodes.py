@@ -47,7 +47,6 @@ _ASK_DAEMON: Final = Script.beside(__file__, "ask_daemon.sh")
 _NOTE: Final = Script.beside(__file__, "note.sh")
 _FORGET: Final = Script.beside(__file__, "forget.sh")
 _WRITE_CONFIG: Final = Script.beside(__file__, "write_config.sh")
-_RESTART: Final = Script.beside(__file__, "restart.sh")
 
 
 class Survey(msgspec.Struct, frozen=True, kw_only=True):
@@ -205,7 +204,7 @@ class Nodes:
 
     def _starting(self, node: str, files: Mapping[str, bytes]) -> Script:
         service = self._service(node)
-        script = following(text_in(files[DEFAULT_PATH], node), node) + _RESTART.given(unit=service.unit)
+        script = following(text_in(files[DEFAULT_PATH], node), node) + service_script("restart", service)
         for path, content in reversed(list(files.items())):
             writing = _WRITE_CONFIG.given(config=service.config, suffix=path.removeprefix(DEFAULT_PATH))
             script = writing.given(content=content, size=len(content)) + script

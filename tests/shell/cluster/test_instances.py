@@ -103,6 +103,16 @@ def test_the_template_is_created_where_it_is_missing(tmp_path: Path) -> None:
     assert (tmp_path / "asked").read_text().splitlines()[1:] == ["daemon-reload", "start hashelld@web.service"]
 
 
+@pytest.mark.parametrize("verb", ["start", "restart", "enable --now"])
+def test_a_start_that_fails_ends_with_what_the_daemon_has_said_in_it(tmp_path: Path, verb: str) -> None:
+    login = Login(tmp_path)
+    login.install("systemctl", 'case $1 in cat) ;; *) echo "Job failed." >&2; exit 3 ;; esac')
+    said = "hashelld: node2 cannot join"
+    login.install("journalctl", f'case $* in *--since=@*) printf "%s\\n" "{said}" Failed. ;; esac')
+    answer = login.runner.run("node2", service_script(verb))
+    assert (answer.code, answer.err.splitlines()) == (3, ["Job failed.", said])
+
+
 @pytest.mark.parametrize(
     ("token", "options", "error", "words"),
     [
