@@ -8,6 +8,7 @@ import gc
 import os
 import sys
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 from typing import Final
 
@@ -23,6 +24,7 @@ from hashelld.io.agents.sbd import SbdWatch
 from hashelld.io.logs.logs import Form
 from hashelld.io.peers import keys
 from hashelld.io.peers.keys import KeyFileError
+from hashelld.io.pinging import Pinger
 from hashelld.io.systemd import config_exit_code, template_text, unit_text
 from hashelld.io.watchdog import has_nowayout
 from hashelld.model.duration import format_duration
@@ -134,6 +136,9 @@ def _check(options: argparse.Namespace) -> int:
     sys.stdout.write(f"{options.path}: valid; cluster {config.cluster_name}, nodes {names}, ")
     sys.stdout.write(f"this node {config.node}, {key_count}\n")
     sys.stdout.write(f"{_watchdog_summary(config)}\n")
+    with closing(Pinger()) as pinger:
+        if refusal := pinger.open_all(config.ping):
+            sys.stdout.write(f"WARNING: {refusal}\n")
     return _DONE
 
 

@@ -12,9 +12,11 @@ import socket
 import struct
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import chain
 from typing import Final
 
 from hashelld.core.events import PingAnswered
+from hashelld.core.settings import PingSettings
 from hashelld.io.addresses.announce import take_only
 from hashelld.io.peers.own_addresses import source_to
 from hashelld.model.ids import Millis
@@ -122,6 +124,18 @@ class Pinger:
         self._echoes[address], self._watched[echo.fileno()] = echo, address
         self._sources[address] = source_to(address)
         self._epoll.register(echo.fileno(), select.EPOLLIN)
+
+    def open_all(self, ping: PingSettings | None) -> str:
+        """Give each ping node a socket. If this process may not ping, it returns what to do about that."""
+        for address in chain.from_iterable(ping.targets.values() if ping else ()):
+            try:
+                self.open(address)
+            except PermissionError:
+                advice = "run it as root or with CAP_NET_RAW, or add its group to the sysctl net.ipv4.ping_group_range"
+                return f"hashelld may not ping {address} of [quorum.ping], and so does not start: {advice}"
+            except OSError:
+                continue  # The machine may lack IPv6. Such an address is out of reach, and is reported so.
+        return ""
 
     def ask(self, now: Millis, addresses: tuple[str, ...]) -> None:
         """Ping each of these addresses. A socket that cannot be opened now is tried again the next time."""

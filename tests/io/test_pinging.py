@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hashelld.cli import main
 from hashelld.core.events import PingAnswered
 from hashelld.core.settings import PingSettings
 from hashelld.io.logs.logs import Log
@@ -95,6 +96,23 @@ def test_a_daemon_that_may_not_ping_its_ping_nodes_says_so_and_does_not_start(tm
         with pytest.raises(StartFailed, match=r"may not ping 127\.0\.9\.1 .*ping_group_range"):
             World(replace(config, ping=PingSettings(targets={"gw": ("127.0.9.1",)})), CLOCK, Log(CLOCK.wall_ms))
         World(config, CLOCK, Log(CLOCK.wall_ms)).close()
+
+    in_own_network(check)
+
+
+@pytest.mark.needs("root", "ip")
+def test_hashelld_check_warns_who_may_not_ping(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = tmp_path / "hashelld.toml"
+    nodes = "".join(f'[[nodes]]\nname = "n{at}"\naddresses = ["127.0.0.{at}"]\n' for at in (1, 2))
+    quorum = '[quorum]\ntwo_node = true\n[quorum.ping]\naddresses = ["127.0.9.1"]\n'
+    path.write_text(f'[node]\nname = "n1"\n[cluster]\nkey = "key"\n{nodes}{quorum}')
+    assert main(["keygen", str(tmp_path / "key")]) == 0
+
+    def check() -> None:
+        assert (main(["check", str(path)]), "WARNING" in capsys.readouterr().out) == (0, False)
+        forbid_pings()
+        assert main(["check", str(path)]) == 0
+        assert "WARNING: hashelld may not ping 127.0.9.1 of [quorum.ping]" in capsys.readouterr().out
 
     in_own_network(check)
 
