@@ -26,6 +26,7 @@ from hashelld.model.secrecy.values import secrets_in
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import merged, pending_operations
 from hashelld.takeover import watchdog
+from hashelld.wire.features import OLDEST_VERSION
 from hashelld.wire.work import LEFT_OUT, UnderWay
 
 
@@ -153,7 +154,7 @@ class Waits:
                 f"its daemon runs with other timings than that on {state.node}; restart one with the file of the other"
             )
         if state.needs_upgrade(node):
-            return "its hashelld is too old; see hashell-upgrading(7)"
+            return f"its hashelld is older than {OLDEST_VERSION}; upgrade it, and restart it"
         if state.is_spare_arbiter(node):
             return "its hashelld.toml makes it an arbiter; correct that"
         if self._nodes.latecomers.keeps_restarting(node):

@@ -171,7 +171,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[Notice 
         *_waits_for(machines),
         *(summary.waits if is_told(machines) else ()),
         *_unled(machines),
-        *_foreign(machines),
+        *_foreign(machines, summary.left_out if is_told(machines) else ()),
     )
 
 
@@ -299,8 +299,11 @@ def _unled(machines: Machines) -> Iterator[str]:
         )
 
 
-def _foreign(machines: Machines) -> Iterator[str]:
-    """Which nodes cannot join because of their stores, timings, versions or keys."""
+def _foreign(machines: Machines, left_out: tuple[NodeId, ...]) -> Iterator[str]:
+    """Which nodes cannot join because of their stores, timings, versions or keys.
+
+    The DC's notice about a node that it has `left_out` already says that its daemon is too old.
+    """
     state = machines.state
     for peer in sorted(state.membership.foreign):
         yield (
@@ -309,7 +312,7 @@ def _foreign(machines: Machines) -> Iterator[str]:
         )
     differing = filter(state.has_other_timings, sorted(state.membership.heard))
     yield from dict.fromkeys(_told_of_timings(machines, peer) for peer in differing)
-    if too_old := sorted(filter(state.needs_upgrade, state.membership.heard)):
+    if too_old := sorted(filter(state.needs_upgrade, state.membership.heard.difference(left_out))):
         yield _told_of_versions(machines, too_old)
     for peer, address in state.membership.foreign_keys().items():
         yield (

@@ -84,7 +84,9 @@ def test_an_older_daemon_on_a_node_that_had_left_holds_nothing_up() -> None:
     world.host(older).start_daemon()
     world.run(1_000)
     put(world, "primitive more ocf:heartbeat:Dummy")
-    await_notice(world, "goes on without it: its hashelld is too old")
+    await_notice(world, "goes on without it: its hashelld is older than 0.5.0; upgrade it, and restart it")
+    world.run(1_000)
+    assert {notices(world, name).count("upgrade it") for name in world.names if name != older} == {1}
     world.until(lambda: bool(world.active_on("more")), 3_000, "it starts")
 
 
