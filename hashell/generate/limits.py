@@ -189,6 +189,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Files": (
         Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
         Limit("hashelld.config.limits.TOML_DOTS_MAX", "Dots in hashelld.toml", "The file is refused."),
+        Limit("hashelld.config.limits.TOML_HEADER_DOTS_MAX", "Dots in a line with a [table]", "The file is refused."),
         Limit("hashelld.config.reading.BYTES_MAX", "Any other file, or standard input", "It is refused.", Unit.BYTES),
         Limit(
             "hashell.client.output.BYTES_MAX", "Output of a program that `hashell` runs, such as ssh",

@@ -22,6 +22,8 @@ KEYS_MAX: Final = 4
 CONFIG_BYTES_MAX: Final = 1 << 20
 TOML_DOTS_MAX: Final = 4_000
 """The time and memory that tomllib takes for a dotted key grow with the square of its parts."""
+TOML_HEADER_DOTS_MAX: Final = 50
+"""tomllib walks through the name of a table again for each of its keys."""
 SOCKET_PATH_LENGTH_MAX: Final = 100
 """The kernel allows 107 bytes for an AF_UNIX path; libzmq needs a few of them."""
 PATH_BYTES_MAX: Final = 450

@@ -6,7 +6,7 @@ import re
 import tomllib
 from typing import Any
 
-from hashelld.config.limits import TOML_DOTS_MAX
+from hashelld.config.limits import TOML_DOTS_MAX, TOML_HEADER_DOTS_MAX
 from hashelld.model.text import TextRefused
 
 
@@ -14,6 +14,8 @@ def read_toml(text: str) -> dict[str, Any]:
     """The tables of a text; raises `TextRefused`."""
     if text.count(".") > TOML_DOTS_MAX:
         raise TextRefused(f"it has more than {TOML_DOTS_MAX} dots")
+    if any(line.count(".") > TOML_HEADER_DOTS_MAX for line in text.split("\n") if line.lstrip().startswith("[")):
+        raise TextRefused(f"the name of a table has more than {TOML_HEADER_DOTS_MAX} dots")
     try:
         tables = tomllib.loads(text)
         repr(tables)  # Messages quote values, so what Python cannot print has to fail here.

@@ -65,10 +65,14 @@ def test_an_import_refuses_depth_with_its_place(tmp_path: Path, kind: str, text:
         ("a = " + "[" * 5000, "its lists or tables are nested too deeply"),
         ("a = " + "{a=" * 5000, "its lists or tables are nested too deeply"),
         ("a." * 400_000 + "a = 1", "it has more than 4000 dots"),
+        (
+            f" ['#]'.{'a.' * 3000}a]" + "".join(f"\nk{at}=1" for at in range(60_000)),
+            "the name of a table has more than 50 dots",
+        ),
         (f"a = {HUGE}", "a number has too many digits"),
         (f"a = 0x{HUGE}", "a number has too many digits"),
     ],
-    ids=["lists", "tables", "keys", "number", "hexadecimal"],
+    ids=["lists", "tables", "keys", "header", "number", "hexadecimal"],
 )
 def test_toml_is_refused_with_its_cause_by_the_daemon_and_the_shell(value: str, said: str):
     text = f'b = "{"[" * 99}" # {"[" * 99}\n{value}\n'

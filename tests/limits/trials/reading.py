@@ -44,6 +44,11 @@ def toml_dots(amount: int, _folder: Path) -> str:
     return said_by(TextRefused, read_toml, f"a = '{'.' * amount}'\n")
 
 
+@trial("hashelld.config.limits.TOML_HEADER_DOTS_MAX", place="table")
+def toml_header_dots(amount: int, _folder: Path) -> str:
+    return said_by(TextRefused, read_toml, f"[{'a.' * amount}a]\n")
+
+
 @trial("hashelld.model.agents.metadata.METADATA_LENGTH_MAX", place="meta-data")
 def metadata(amount: int, _folder: Path) -> str:
     return said_by(MetadataRefused, parse_metadata, "<resource-agent/>".ljust(amount))
