@@ -45,8 +45,9 @@ LINES: Final = Form(r"#[^\n]*")
 XML: Final = Form(r"<!--[\s\S]*?(?:-->|\Z)", r'"[^"]*"', r"'[^']*'", r">[^<]*", is_markup=True)
 
 _ORDINARY: Final = bytes((9, 10, *range(32, 127)))
-_DECLARED: Final = rb"""\A\s*<\?xml[^>]*?\sencoding\s*=\s*["'](?![Uu][Tt][Ff])([\w.:-]+)["']"""
-"""An XML declaration that names an older encoding. One that still says UTF-16 is of a file that was converted."""
+_DECLARED: Final = rb"""\A\s*<\?xml[^>]*?\sencoding\s*=\s*["'](?!(?i:utf|(?:us-)?ascii))([\w.:-]+)["']"""
+"""An XML declaration that names an older encoding. One that still says UTF-16 is of a file that was converted, and
+ASCII is a part of UTF-8."""
 _CONTROL: Final = "[\x01-\x08\x0e-\x1f\x7f-\x9f]"
 _FOREIGN: Final = "[\udc80-\udcff]"
 """A byte that is not UTF-8, as `surrogateescape` decodes it."""
@@ -62,9 +63,10 @@ def text_of(data: bytes, form: Form = STATEMENTS) -> str:
     declared = re.match(_DECLARED, data) if form.is_markup else None
     encoding = declared[1].decode() if declared else "utf-8-sig"
     try:
-        text = data.decode(encoding, "surrogateescape")
+        text = data.decode(encoding, "strict" if declared else "surrogateescape")
     except (LookupError, UnicodeError):
-        raise TextRefused(f"it cannot be read in the encoding {encoding}; save the file as UTF-8") from None
+        advice = "save the file as UTF-8, and declare that"
+        raise TextRefused(f"it cannot be read in the encoding {encoding}; {advice}") from None
     return cleaned(text, form)
 
 

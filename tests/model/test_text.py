@@ -97,6 +97,10 @@ def test_stored_xml_keeps_its_values_and_declares_its_encoding():
     assert text_of(declared.encode("iso-8859-1"), XML) == declared
     converted = declared.replace("iso-8859-1", "UTF-16")
     assert text_of(converted.encode(), XML) == converted
+    edited = declared.replace("iso-8859-1", "US-ASCII")
+    assert text_of(edited.encode(), XML) == edited
+    with pytest.raises(TextRefused, match="encoding windows-1252; save the file as UTF-8, and declare that"):
+        text_of(declared.replace("iso-8859-1", "windows-1252").replace("ü", "Á").encode(), XML)
     with pytest.raises(TextRefused, match="encoding klingon; save"):
         text_of(declared.replace("iso-8859-1", "klingon").encode("iso-8859-1"), XML)
 
