@@ -25,10 +25,6 @@ location home app 100: node2
 commit
 """
 ADVICE = "does not work with that on node1, which is older than 0.5.0; go through 0.5.0"
-PREINST = """
-mount -t tmpfs none /run && mkdir /run/hashell && ln -s "$1" /run/hashell/hashelld.sock &&
-exec sh "$2" upgrade
-"""
 
 
 @pytest.fixture(scope="module")
@@ -103,23 +99,19 @@ def test_after_a_crash_it_stays_but_does_not_join(pair: LoopbackCluster, previou
     pair.await_place("app", "node2")
 
 
-@pytest.mark.needs("root", "unshare")
 def test_the_package_is_refused_until_all_daemons_have_the_previous_release(
     pair: LoopbackCluster, previous: Path
 ) -> None:
+    """The socket is not in /run/hashell: only hashelld.toml names it."""
     node1, node2 = pair.daemons.values()
+    script = (FILES / "preinst").read_text().replace("/usr/lib/hashell/bin/python3", sys.executable)
+    script = script.replace("/etc/hashell", str(node2.folder)).replace("/run/hashell", str(pair.folder / "run"))
 
     def install() -> Ran:
-        program = pair.folder / "hashell"
-        program.write_text(f'#!/bin/sh\nexec "{sys.executable}" -m hashell "$@"\n')
-        program.chmod(0o755)
-        variables = environment(node2.root)
-        variables["PATH"] = f"{pair.folder}:{variables['PATH']}"
-        words = ["unshare", "--mount", "sh", "-c", PREINST, "sh", str(node2.socket), str(FILES / "preinst")]
-        return run_to_end(words, env=variables)
+        return run_to_end(["sh", "-c", script, "preinst", "upgrade"], env=environment(node2.root))
 
     refused = install()
-    assert (refused.code, "still runs hashelld 0.4.0.\nUpgrade all nodes" in refused.err) == (1, True)
+    assert (refused.code, "hashelld 0.4.0 on node1, 0.4.0 on node2.\nUpgrade all" in refused.err) == (1, True)
     replace(node2, previous)
     wait_until(lambda: "0.4.0 on node1" in " ".join(shell(node2, "status").out.split()), LIMIT_S, "the versions", 0.5)
     refused = install()
