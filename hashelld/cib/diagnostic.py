@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import unicodedata
 from bisect import bisect_right
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
 from functools import lru_cache
+from os.path import commonprefix
 from typing import Final
 
 import msgspec
@@ -77,11 +79,13 @@ def nearest(word: str, candidates: Iterable[str]) -> list[str]:
 
     Only these may correct a command: by mere resemblance, `resume` would become `remove`.
     """
-    slips = {}
+    slips, typed = {}, word.casefold()
+    letters = Counter(typed)
     for one in candidates:
         length = max(len(word), len(one))
         most = 1 if length == 2 else length // 3
-        if abs(len(word) - len(one)) <= most and (count := _slips(word.casefold(), one.casefold())) <= most:
+        shared = (Counter(one.casefold()) & letters).total()  # This rules out most candidates quickly.
+        if length - shared <= most and (count := _slips(typed, one.casefold())) <= most:
             slips[one] = count
     fewest = min(slips.values(), default=0)
     return [one for one, count in slips.items() if count == fewest]
@@ -96,21 +100,18 @@ def resembling(word: str, candidates: Iterable[str]) -> list[str]:
 
 
 def _slips(word: str, meant: str) -> int:
-    """How many letters are wrong, missing or too many. Two that have changed places count as one."""
-    if len(word) == len(meant) and sum(typed != right for typed, right in zip(word, meant, strict=True)) == 1:
-        return 1  # To difflib, `oof` has a letter too many and lacks one of `off`.
-    count = _changed_letters(word, meant)
-    if count != 2:
-        return count
-    # From the front, difflib pairs the first p of `stpp` with the last letter of `stop`.
-    return 1 if sorted(word) == sorted(meant) else min(count, _changed_letters(word[::-1], meant[::-1]))
-
-
-def _changed_letters(word: str, meant: str) -> int:
-    from difflib import SequenceMatcher
-
-    changes = SequenceMatcher(None, word, meant).get_opcodes()
-    return sum(max(end - start, to - at) for kind, start, end, at, to in changes if kind != "equal")
+    """The edit distance: how many letters are wrong, missing or too many. Swapped neighbours count as one."""
+    alike = len(commonprefix((word, meant)))  # noqa: RUF071 - long names begin alike, and the rest is quadratic
+    word, meant = word[alike:], meant[alike:]
+    above, row = list[int](), list(range(len(meant) + 1))
+    for i, typed in enumerate(word):
+        two_above, above, row = above, row, [i + 1]
+        for j, right in enumerate(meant):
+            ways = [above[j] if typed == right else above[j] + 1, above[j + 1] + 1, row[j] + 1]
+            if i and j and (word[i - 1], typed) == (right, meant[j - 1]):
+                ways.append(two_above[j - 1] + 1)
+            row.append(min(ways))
+    return row[-1]
 
 
 def render(diagnostic: Diagnostic, source_text: str = "") -> str:

@@ -29,6 +29,11 @@ def test_doubling_the_wrong_letter_is_one_slip(word, meant):
     assert nearest(word, ["on", "off", "add", "diff", "tree"]) == [meant]
 
 
+@pytest.mark.parametrize(("word", "meant"), [("rseourec", "resource"), ("tsatsu", "status"), ("satnby", "standby")])
+def test_two_slips_in_a_long_word_are_corrected(word, meant):
+    assert nearest(word, ["resource", "status", "standby", "start"]) == [meant]
+
+
 def test_a_hint_prefers_a_slip_but_also_names_a_word_that_only_resembles():
     assert suggest("bd", ["drbd", "db"]) == "did you mean 'db'?"
     assert suggest("netmask", ["ip", "cidr_netmask"]) == "did you mean 'cidr_netmask'?"
