@@ -503,6 +503,8 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
     """The resources whose shutdown locks a `Cleanup` has ended. Their node is offline, so nothing was probed."""
     version: Version | None = None
     """The entry that has recorded a command, or changed a ticket: the answering node's status shows that change."""
+    is_queued: bool = False
+    """A `Cleanup` waits on the DC, as `text` says."""
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):

@@ -178,11 +178,13 @@ def resource_refresh(
     of its resources.
     """
     meant, node = _meant(session, resource, node)
-    released = session.expect(Cleanup(meant, node, is_refresh=True), Done).released
+    done = session.expect(Cleanup(meant, node, is_refresh=True), Done)
     if wait or session.options.wait:
         settle(session)
-    if released:
-        return Message(text=f"Released the shutdown lock of {listed(released)} on {node}.")
+    if done.released:
+        return Message(text=f"Released the shutdown lock of {listed(done.released)} on {node}.")
+    if done.is_queued:
+        return Message(text=done.text)
     verb = "Probed" if session.running.has_waited else "Probing"
     return Message(text=f"{verb} {meant or 'all resources'} on {node or 'all nodes'} again.")
 

@@ -4,12 +4,12 @@ A plan waits for the answers to a cleanup, and then has to probe before it start
 would put off every recovery and every fencing for ever. Only repeats can keep coming. A few go to the nodes at once. If
 the DC has not come to rest after these, further ones wait, and then go together.
 
-Any other cleanup never waits: the shell has been told that it is done, and it would be lost with this DC.
+One that waits would be lost with this DC, so the shell is told that it is only queued. Any other cleanup never waits.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection
 from typing import Final, TypeAlias
 
 from hashelld.core.dc.controller import Controller
@@ -44,9 +44,9 @@ class Cleanups:
         self._last_ms: Millis = 0
 
     def on_request(
-        self, now: Millis, resources: Iterable[ResourceId | None], nodes: tuple[NodeId, ...], kind: str
-    ) -> None:
-        """Order these cleanups, now or as soon as they may go; see `Controller.clean_up`."""
+        self, now: Millis, resources: Collection[ResourceId | None], nodes: tuple[NodeId, ...], kind: str
+    ) -> bool:
+        """Order these cleanups, now or as soon as they may go; see `Controller.clean_up`. Does one have to wait?"""
         self._asked_ms = {one: at_ms for one, at_ms in self._asked_ms.items() if now < at_ms + HELD_MAX_MS}
         for resource in resources:
             if (resource, nodes, kind) in self._asked_ms:
@@ -55,6 +55,7 @@ class Cleanups:
                 self._controller.clean_up(now, resource, nodes, kind)
             self._asked_ms[resource, nodes, kind] = now
         self.on_time(now)
+        return any((resource, nodes, kind) in self._held for resource in resources)
 
     def on_time(self, now: Millis) -> None:
         """Order those that wait, if their time has come. A node that has gone meanwhile is left out."""

@@ -362,11 +362,15 @@ class Requests:
         for resource in meant:
             forgive(state, nodes, resource)
             record_cleanup(self._machines, now, request.node, resource)
-        dc.cleanups.on_request(now, meant, nodes, REFRESH if request.is_refresh and request.resource is None else "")
-        verb = "refreshed" if request.is_refresh else "cleaned up"
-        text = f"{verb} {request.resource or 'all resources'} on {', '.join(nodes)}"
+        kind = REFRESH if request.is_refresh and request.resource is None else ""
+        is_queued = dc.cleanups.on_request(now, meant, nodes, kind)
+        what = f"{request.resource or 'all resources'} on {', '.join(nodes)}"
+        text = f"{'refreshed' if request.is_refresh else 'cleaned up'} {what}"
+        if is_queued:
+            why = "it is repeated too often to run at once, and is lost if the DC changes first"
+            text = f"queued the {'refresh' if request.is_refresh else 'cleanup'} of {what}: {why}"
         self._record(now, dc, author, text)
-        return Done(text, is_refreshed=request.is_refresh)
+        return Done(text, is_refreshed=request.is_refresh, is_queued=is_queued)
 
     def _release(self, now: Millis, dc: Dc, author: Author, request: Cleanup) -> Done | None:
         """A cleanup that names a node ends its shutdown locks. None if there were none."""

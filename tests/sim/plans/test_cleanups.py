@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.outcomes import Message
 from hashelld.core.dc.cleanups import HELD_MAX_MS
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.client import Cleanup
@@ -109,6 +110,19 @@ def test_the_last_of_many_cleanups_takes_effect_while_another_resource_is_slow(o
     assert not trial.places("top")
     trial.world.until(lambda: bool(trial.places("top")), within_ms, "top runs")
     assert trial.changes("other") == "start n1"
+
+
+def test_a_cleanup_that_waits_is_not_reported_as_done() -> None:
+    trial = beside_a_slow("monitor", *["other"] * 12)
+    for line, text in (
+        ("resource cleanup other", "queued the cleanup of other on n1, n2, n3: it is repeated too often"),
+        ("resource refresh other", "queued the refresh of other on n1, n2, n3: it is repeated too often"),
+        ("resource cleanup web", "cleaned up web on n1, n2, n3"),
+    ):
+        trial.world.run(100)
+        told = say(trial.world, line)
+        assert isinstance(told, Message)
+        assert told.text.startswith(text)
 
 
 @pytest.mark.parametrize("operation", ["start", "monitor"])
