@@ -9,7 +9,6 @@ from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from functools import partial
 from ipaddress import ip_address
-from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -197,15 +196,8 @@ class World:
     def _open_pings(self, opened: ExitStack) -> None:
         """A node that may not ping would take itself for cut off, and stop its resources when it loses its peer."""
         self.pings = opened.enter_context(closing(Pinger()))
-        groups = self.config.ping.targets.values() if self.config.ping else ()
-        for address in chain.from_iterable(groups):
-            try:
-                self.pings.open(address)
-            except PermissionError as failure:
-                advice = "run it as root or with CAP_NET_RAW, or add its group to the sysctl net.ipv4.ping_group_range"
-                raise StartFailed(f"this daemon may not ping {address} of [quorum.ping]: {advice}") from failure
-            except OSError:
-                continue  # The machine may lack IPv6. Such an address is out of reach, and is reported so.
+        if refusal := self.pings.open_all(self.config.ping):
+            raise StartFailed(refusal)
 
     def _prepare_for_agents(self) -> None:
         settings = to_settings(self.config)
