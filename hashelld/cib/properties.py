@@ -168,6 +168,11 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
         return _valid(self.values, "start-failure-is-fatal") is not None and self.start_failure_is_fatal
 
     @property
+    def has_priority_fencing_delay(self) -> bool:
+        """Has the user written `priority-fencing-delay`, even as 0?"""
+        return _valid(self.values, "priority-fencing-delay") is not None
+
+    @property
     def has_action_timeout(self) -> bool:
         """Has the user written a default timeout as a property?"""
         return _valid(self.values, "default-action-timeout") is not None

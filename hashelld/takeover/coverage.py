@@ -23,8 +23,10 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated
 from hashelld.takeover.devices import (
+    DefaultDelay,
     Level,
     configured_devices,
+    default_delay,
     levels_for,
     owners_of,
     path_devices,
@@ -151,6 +153,14 @@ class Coverage:
         """The devices that a node has survived, and that are not corrected in this configuration."""
         setup = None if self._status is None else self._status.setup
         return () if setup is None else distrusted(self._cib, setup.distrusts, self._caller())
+
+    @cached_property
+    def default_delay(self) -> DefaultDelay | None:
+        """The delay that the daemons of a pair would use if they lost each other now."""
+        status = self._status
+        if status is None or status.is_restricted or status.setup is None or not status.setup.has_default_delay:
+            return None
+        return default_delay(self._cib, status.setup.electorate.votes, status.setup.timers.deadtime_ms, self._abilities)
 
     def owners(self, target: NodeId) -> Mapping[ResourceId, NodeId | Unclear]:
         """`owners_of`, also where Pacemaker would not heed them."""

@@ -16,6 +16,8 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
+from itertools import zip_longest
 from typing import Final, TypeGuard
 
 import msgspec
@@ -32,7 +34,7 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.number import saturated
 from hashelld.model.resource import Agent, AttributeSet, Primitive
 from hashelld.model.score import parse_score
-from hashelld.takeover.hosts import Caller, Check, Reach, is_banned, reach_of
+from hashelld.takeover.hosts import AbilitiesOf, Caller, Check, Reach, is_banned, reach_of
 from hashelld.takeover.owners import Described, Unclear, find_owners
 from hashelld.takeover.topology import chosen_levels
 
@@ -40,6 +42,15 @@ from hashelld.takeover.topology import chosen_levels
 TRIES_DEFAULT: Final = 2
 TRIES_MAX: Final = 100
 AT_ONCE_DEFAULT: Final = 1
+POWER_OFF_MS: Final[Millis] = 12_000
+"""How long a device gets to cut the power in a fencing race. Most agents log in and ask for the state before that."""
+_IPMI: Final = ("ipmilan", "ipmilanplus", "idrac", "ilo3", "ilo4", "ilo5", "imm")
+_POWER_OFF_MS_OF: Final = {
+    **{f"fence_{name}": 7_000 for name in _IPMI},
+    **{f"fence_{name}": 30_000 for name in ("aws", "azure_arm", "gce")},
+}
+"""The same for agents that are quicker or slower."""
+_DELAYS: Final = ("pcmk_delay_base", "pcmk_delay_max", "delay")
 _ANY: Final = Caller()
 
 
@@ -96,6 +107,11 @@ class Device(msgspec.Struct, frozen=True, kw_only=True):
     def can(self, operation: str) -> bool:
         """Can it do this to its target?"""
         return can_do(self.abilities, self.parameters, operation)
+
+    @property
+    def agent_delay_ms(self) -> Millis:
+        """How long its agent waits by itself, after the delay of the cluster."""
+        return parse_duration(self.parameters.get("delay", "")) or 0
 
     @property
     def restores_power(self) -> bool:
@@ -192,6 +208,45 @@ def levels_for(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: b
         levels = [tuple(by_name[n] for n in names) for names in chosen if all(n in by_name for n in names)]
     levels = [level for level in levels if not (any(device.is_pill for device in level) and caller.unread(target))]
     return tuple(level for level in levels if any(_does(device, has_to_end=has_to_end) for device in level))
+
+
+class DefaultDelay(msgspec.Struct, frozen=True):
+    """If the nodes of a pair lose each other, `waiting` waits so long before it fences `winner`."""
+
+    winner: NodeId
+    waiting: NodeId
+    ms: Millis
+
+
+def default_delay(
+    cib: Cib, pair: Iterable[NodeId], deadtime_ms: Millis, abilities_of: AbilitiesOf
+) -> DefaultDelay | None:
+    """The delay that decides the fencing race of a pair. None if there is no race, or the user has written a delay.
+
+    Both nodes must get the same result, so it depends on nothing that moves, such as resources or the DC. The first
+    node by name wins, unless the delays of later levels favour the other one: the default must not cancel them out.
+
+    The winner notices the loss up to `deadtime` later, if the link fails in one direction first. Then its devices have
+    to cut the power.
+    """
+    values, (first, second) = properties(cib), sorted(pair)
+    levels = {
+        target: levels_for(cib, target, Caller(caller, abilities_of), has_to_end=True)
+        for caller, target in ((first, second), (second, first))
+    }
+    if not values.has_fencing or values.has_priority_fencing_delay or not all(levels.values()):
+        return None
+    if any(device.parameters.get(name) for found in levels.values() for device in found[0] for name in _DELAYS):
+        return None
+    written = {
+        target: [sum(device.delay_max_ms + device.agent_delay_ms for device in level) for level in found]
+        for target, found in levels.items()
+    }
+    for winner, waiting in ((first, second), (second, first)):
+        if all(own >= other for own, other in zip_longest(written[winner], written[waiting], fillvalue=0)):
+            off_ms = sum(_POWER_OFF_MS_OF.get(device.agent.type, POWER_OFF_MS) for device in levels[waiting][0])
+            return DefaultDelay(winner, waiting, deadtime_ms + off_ms)
+    return None
 
 
 def why_unread(cib: Cib, target: NodeId, caller: Caller, *, has_to_end: bool) -> str:

@@ -1,6 +1,6 @@
 """The names of features that a daemon sends in every heartbeat.
 
-Every daemon since 0.5.0 has all of them, and nothing is done differently for a peer that lacks one. They are still sent
+Every daemon since 0.5.0 has all of `FEATURES`, and nothing is done differently for a peer that lacks one. They are sent
 because 0.5.0 would take a daemon without them for an old one, and because they tell a daemon before 0.5.0 apart.
 
 A name is never reused, and a daemon ignores the names that it does not know.
@@ -47,6 +47,8 @@ FEATURES: Final = frozenset(
     }
 )
 """Those of 0.5.0, and of this release."""
+DEFAULT_DELAY: Final = "default-delay"
+"""New since 0.5.0: in a pair without a written fencing delay, one node waits."""
 
 
 def refusal_text(node: str, too_old: Sequence[str]) -> str:

@@ -60,3 +60,5 @@ class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The records of devices that a node has survived. `takeover.distrust` tells which of them apply."""
     checks: dict[NodeId, SelfCheck] = {}
     """What each node that is heard says of itself."""
+    has_default_delay: bool = False
+    """This is a pair with `two_node`, and both daemons know the default fencing delay."""

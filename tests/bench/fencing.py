@@ -2,6 +2,7 @@
 
 Uses three hosts in namespaces, a fencing device that answers in 50 ms, and a client that sends a request every 5 ms.
 Cuts the power of the host with the service. Runs with three sets of timers of hashelld.toml(5).
+With `--pair`, there are two hosts, and the survivor is the one that waits for the default delay.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ primitive address ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 op 
 primitive httpd lsb:httpd op monitor interval=10s
 group web address httpd
 location first web 100: node1
-primitive switch stonith:fence_dummy params ip="{{folder}}" pcmk_host_list="node1 node2 node3"
+primitive switch stonith:fence_dummy params ip="{{folder}}" pcmk_host_list="{{nodes}}"
 property stonith-enabled=true stonith-action=off
 """
 
@@ -88,7 +89,7 @@ class PowerSwitch:
 
 
 class Rig(Pair):
-    """Three hosts and their power switch."""
+    """The hosts and their power switch."""
 
     __slots__ = ("switch",)
 
@@ -99,14 +100,15 @@ class Rig(Pair):
     def found(self, timers: Mapping[str, str]) -> None:
         """Boot the hosts and start a cluster with these timers."""
         hosts = self.network.hosts
+        quorum = "two_node = true" if len(hosts) == 2 else ""
         for host in hosts.values():
-            host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, "", timers))
+            host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, quorum, timers))
             host.write(MOUNTED_OVER, AGENT.read_text(), 0o755)
             with (host.disk / "binds").open("a") as binds:
                 binds.write(f"\n{MOUNTED_OVER}\n")
             host.boot()
         self.network.share_key()
-        self.start(SERVICE.format(folder=self.switch.folder))
+        self.start(SERVICE.format(folder=self.switch.folder, nodes=" ".join(hosts)))
 
     def is_steady(self) -> bool:
         return (
@@ -118,7 +120,7 @@ class Rig(Pair):
     def lose_node1(self, probe: Probe) -> Outage:
         """Cut the power of node1 and wait for the takeover."""
         self.await_answer(probe, "node1")
-        marks = {name: len(self.log(name)) for name in ("node2", "node3")}
+        marks = {name: len(self.log(name)) for name in self.network.hosts if name != "node1"}
         at = self.network["node1"].cut_power()
         wall = time.time()
         wait_until(lambda: probe.node != "node1" and probe.answers[-1][0] > at, LIMIT_S, "service elsewhere")
@@ -165,12 +167,12 @@ def steps_of(log: str, wall: float) -> str:
     return ", ".join(f"{name} {found[name]:.2f}" for name in wanted if name in found)
 
 
-def measure(profile: str, timers: Mapping[str, str], runs: int) -> list[float]:
+def measure(profile: str, timers: Mapping[str, str], runs: int, names: tuple[str, ...]) -> list[float]:
     """Measure the outages, in seconds."""
     chance, found = random.Random(os.getpid()), []
     with tempfile.TemporaryDirectory(prefix="hashell-bench-") as name:
         folder = Path(name)
-        with Network(folder / "net", THREE) as network, PowerSwitch(network, folder / "power") as switch:
+        with Network(folder / "net", names) as network, PowerSwitch(network, folder / "power") as switch:
             rig = Rig(network, switch)
             rig.found(timers)
             with Probe(network) as probe:
@@ -187,14 +189,16 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.fencing", description=__doc__)
     parser.add_argument("--runs", type=int, default=7)
     parser.add_argument("--profile", choices=tuple(GOALS_S), action="append")
+    parser.add_argument("--pair", action="store_true", help="two hosts with two_node, and no written delay")
     options = parser.parse_args(argv)
     if os.geteuid():
         print("needs root to create network namespaces", file=sys.stderr)
         return 1
     for profile in options.profile or GOALS_S:
-        found = measure(profile, {"timers": profile}, options.runs)
-        print(f"{profile}: {statistics.median(found):.2f} s, from {min(found):.2f} to {max(found):.2f}, goal", end=" ")
-        print(f"{GOALS_S[profile]} s; median of {options.runs}, {load()}")
+        found = measure(profile, {"timers": profile}, options.runs, THREE[:2] if options.pair else THREE)
+        goal = "" if options.pair else f", goal {GOALS_S[profile]} s"
+        print(f"{profile}: {statistics.median(found):.2f} s, from {min(found):.2f} to {max(found):.2f}", end="")
+        print(f"{goal}; median of {options.runs}, {load()}")
     return 0
 
 

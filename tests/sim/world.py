@@ -16,7 +16,7 @@ from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, FenceNode, GetCib, MakeCommit, Request
-from hashelld.wire.features import FEATURES
+from hashelld.wire.features import DEFAULT_DELAY, FEATURES
 from hashelld.wire.log import Author, Electorate
 from hashelld.wire.peer import Envelope
 from tests.sim.checks.checkers import Checkers
@@ -154,9 +154,9 @@ class SimWorld:
         )
 
     def downgrade(self, *names: str, without: str) -> None:
-        """The next daemons of these nodes do not name a feature, like those before 0.5.0. They act the same."""
+        """The next daemons of these nodes do not name a feature, like those of an older release."""
         for host in map(self.host, names):
-            host.settings = msgspec.structs.replace(host.settings, features=FEATURES - {without})
+            host.settings = msgspec.structs.replace(host.settings, features=(FEATURES | {DEFAULT_DELAY}) - {without})
 
     @property
     def deadtime_ms(self) -> Millis:

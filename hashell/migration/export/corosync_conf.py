@@ -16,6 +16,8 @@ from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.number import is_number
+from hashelld.takeover.devices import default_delay
+from hashelld.takeover.hosts import assume
 from hashelld.wire.log import HIGHEST, LOWEST
 
 
@@ -117,6 +119,14 @@ def _quorum(origin: Origin, ids: Mapping[NodeId, int], messages: Messages) -> It
     yield "provider: corosync_votequorum"
     if modes.two_node:
         yield "two_node: 1"
+        if len(modes.votes) == 2 and (
+            delay := default_delay(origin.cib, modes.votes, origin.config.deadtime_ms, assume)
+        ):
+            text = (
+                "Pacemaker has no default fencing delay, so the nodes may switch each other off: set"
+                f" pcmk_delay_base={delay.winner}:{-(-delay.ms // 1000)}s in the device that fences {delay.winner}"
+            )
+            messages.notice(origin.file.at("quorum.two_node"), text)
     if modes.wait_for_all:
         yield "wait_for_all: 1"
     if modes.last_man_standing_ms is not None:

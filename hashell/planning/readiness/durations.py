@@ -14,6 +14,7 @@ from hashelld.model.history import OpStatus
 from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.policy.graph import Transition
 from hashelld.takeover.coverage import Cover, Means
+from hashelld.takeover.devices import DefaultDelay
 from hashelld.takeover.priority_delay import delay_of
 from hashelld.wire.client import StatusIs
 
@@ -28,7 +29,7 @@ _LIKE: Final = {"stop": "start", "demote": "promote", "promote": "start", "migra
 class Durations:
     """The measured durations of a cluster. It notes what it had to assume."""
 
-    def __init__(self, view: ClusterView, status: StatusIs) -> None:
+    def __init__(self, view: ClusterView, status: StatusIs, default: DefaultDelay | None) -> None:
         self._batch = max(properties(view.cib).batch_limit, 0) or BATCH_DEFAULT
         self._on_node: dict[tuple[str, str, NodeId | None], Millis] = {}
         self._anywhere: dict[tuple[str, str], Millis] = {}
@@ -38,7 +39,13 @@ class Durations:
                     key = (without_number(result.resource), result.operation)
                     self._on_node[*key, node.node] = result.duration_ms
                     self._anywhere[key] = max(result.duration_ms, self._anywhere.get(key, 0))
-        self._fenced = {one.device: one.duration_ms for one in status.fenced if one.ok and one.operation != "on"}
+        self._fenced: dict[str, Millis] = {}
+        """How long each level took, without the default delay of a pair."""
+        for one in status.fenced:
+            if one.ok and one.operation != "on":
+                self._fenced[one.device] = one.duration_ms
+                if default is not None and one.target == default.winner and one.duration_ms >= default.ms:
+                    self._fenced[one.device] -= default.ms
         checks = status.checks.values()
         self._msgwait_ms = max((disk.msgwait_ms for check in checks for disk in check.sbd_disks), default=0)
         self.assumed: dict[str, None] = {}

@@ -188,6 +188,11 @@ def _split(cluster: Cluster, address: str, sides: list[frozenset[NodeId]]) -> Lo
         if loss.fails:
             return loss
         text = "the nodes race to fence each other, and the winner takes over"
+        if default := cluster.coverage.default_delay:
+            text = f"{default.winner} fences {default.waiting}, and takes over"
+            loss = _loss(
+                LossKind.LINK, address, cluster.going_on_with(next(side for side in able if default.winner in side))
+            )
         return Loss(kind=LossKind.LINK, name=address, survival=Survival.WEAKENED, text=text, after_ms=loss.after_ms)
     if able:
         loss = _loss(LossKind.LINK, address, cluster.going_on_with(able[0]))

@@ -91,7 +91,7 @@ class Cluster:
         self.is_pacemaker = view.is_of_pacemaker
         self.has_fencing = properties(view.cib).has_fencing
         self.coverage = Coverage(view.cib, status)
-        self.durations = Durations(view, status)
+        self.durations = Durations(view, status, self.coverage.default_delay)
         self._is_quick = is_quick
         self._timers = Timers() if status.setup is None else status.setup.timers
         self._scored = scored_by_agents(view) - view.cib.derived(mirrored)
@@ -188,7 +188,7 @@ class Cluster:
             return self._outcome(Recovery(view=self.view), lost, obstacle)
         waits = [*before, *self._waits(side, lost)]
         if is_claim and covers:
-            waits.append(Wait("fencing", self.durations.fencing_ms(covers[lost[0]]) + self._priority_ms(lost[0])))
+            waits.append(Wait("fencing", self.durations.fencing_ms(covers[lost[0]]) + self._claim_delay_ms(lost[0])))
         view = reduce(partial(self._lost, side) if covers and not is_claim else whatif.node_down, lost, self.view)
         began_ms = sum(wait.ms for wait in waits)
         view = view if view.dc in side else replace(view, dc=min(side.intersection(self.full_nodes)))
@@ -334,9 +334,11 @@ class Cluster:
         )
         return replace(view, nodes=tuple(replace(n, can_cut=can_cut) if n.node == node else n for n in view.nodes))
 
-    def _priority_ms(self, node: NodeId) -> int:
-        """How long the survivor of a pair waits, because the lost node ran the more important resources."""
-        view = self.view
+    def _claim_delay_ms(self, node: NodeId) -> int:
+        """How long the survivor of a pair waits: by default, or because the lost node ran more important resources."""
+        view, default = self.view, self.coverage.default_delay
+        if default is not None and default.winner == node:
+            return default.ms
         own = next(one.status for one in view.nodes if one.node in self.full_nodes and one.node != node)
         return claim_delay_ms(view.cib, view.now_ms, own, node, view.nodes)
 

@@ -12,6 +12,7 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
 - A confirmation holds for one incarnation of the peer. A later one may be running resources again.
 - With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
 - A node that has lost its gateway, too, waits before it fences, so that a peer that clients can reach wins.
+- Unless the user has written a delay, one node waits by default, so that the two do not switch each other off.
 - Resources keep running during a claim, unless the ping nodes are lost, too. Every failover would otherwise begin with
   an outage on the survivor.
 
@@ -25,6 +26,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.core import clean_stops
 from hashelld.core.effects import Effect, Level
@@ -37,8 +39,9 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import Device, leaves_running, levels_for
+from hashelld.takeover.devices import DefaultDelay, Device, default_delay, leaves_running, levels_for
 from hashelld.wire import work
+from hashelld.wire.features import DEFAULT_DELAY
 
 
 SILENT_NOTICE: Final = "claim-ping"
@@ -95,6 +98,15 @@ class TwoNodeClaim:
         """May this node claim if it loses its peer?"""
         state = self._state
         return self.peer is not None and state.in_sync and state.may_vote and not state.is_leaving
+
+    @property
+    def has_default_delay(self) -> bool:
+        """Is this a pair whose daemons both know the default delay?
+
+        One of 0.5.0 waits `TIE_WAIT_MS` on a one-way link, whichever node it is. That would cancel the default out.
+        """
+        content = None if self.peer is None else self._state.membership.content(self.peer)
+        return content is not None and content.has(DEFAULT_DELAY) and DEFAULT_DELAY in self._state.settings.features
 
     def is_wanted(self) -> bool:
         """May this node claim, and is its peer lost, off, or without a vote?"""
@@ -202,7 +214,7 @@ class TwoNodeClaim:
         self._is_isolated = state.membership.is_isolated and not self._is_fencing
         lost_ms = state.membership.since_ms(peer)
         if self._is_isolated and not was_isolated:
-            self._yields_until_ms = lost_ms + self._longest_delay_ms(peer) + ISOLATED_WAIT_MS
+            self._yields_until_ms = lost_ms + self._longest_delay_ms(state.log.cib, peer) + ISOLATED_WAIT_MS
             if now < self._yields_until_ms:
                 state.note("claim.isolated", peer=peer)
         elif was_isolated and not self._is_isolated:
@@ -213,21 +225,51 @@ class TwoNodeClaim:
         """Would this node and the peer, whose beats still arrive, switch each other off?"""
         if not self._state.membership.is_one_way(peer):
             return False
+        cib = self._state.log.cib
+        if self._default(cib, peer) is not None or self._default_ms(peer):
+            return False
         own, its = (
-            self._delay_ms(now, target) + next((one.delay_base_ms for one in self._devices(target)), 0)
+            self._delay_ms(now, target)
+            + next((one.delay_base_ms + one.agent_delay_ms for one in self._devices(cib, target)), 0)
             for target in (self._state.node, peer)
         )
         return own == its
 
-    def _longest_delay_ms(self, peer: NodeId) -> Millis:
-        """Before the fencing of either node. Both nodes get the same result."""
-        devices = (*self._devices(self._state.node), *self._devices(peer))
-        of_devices = max((one.delay_max_ms for one in devices), default=0)
-        return of_devices + properties(self._state.log.cib).priority_fencing_delay_ms
+    def _default(self, cib: Cib, peer: NodeId) -> DefaultDelay | None:
+        if not self.has_default_delay:
+            return None
+        state = self._state
+        return default_delay(
+            cib, (state.node, peer), state.settings.deadtime_ms, self._fencer.agents.caller.abilities_of
+        )
 
-    def _devices(self, target: NodeId) -> list[Device]:
-        levels = levels_for(self._state.log.cib, target, self._fencer.agents.caller)
-        return [device for level in levels for device in level]
+    def _default_ms(self, peer: NodeId) -> Millis:
+        """How long this node waits by default before it fences the peer. A peer that is leaving never claims.
+
+        A DC applies a commit before its member learns that it is acknowledged. If such a commit changes the default,
+        the member cannot know how long the DC waits. So it lets the DC go first under either configuration.
+        """
+        state, log = self._state, self._state.log
+        if peer in state.membership.leaving:
+            return 0
+        is_member = log.version.epoch.node != state.node
+        stored = log.tail.cib if is_member and log.tail is not None else log.cib
+        default, coming = self._default(log.cib, peer), self._default(stored, peer)
+        if default != coming:
+            longest_ms = max(self._longest_delay_ms(cib, peer) for cib in (log.cib, stored))
+            return longest_ms + max(one.ms for one in (default, coming) if one is not None)
+        return default.ms if default is not None and default.winner == peer else 0
+
+    def _longest_delay_ms(self, cib: Cib, peer: NodeId) -> Millis:
+        """Before the fencing of either node. Both nodes get the same result; 0.5.0 leaves out the agents' delays."""
+        devices = (*self._devices(cib, self._state.node), *self._devices(cib, peer))
+        delays = (one.delay_max_ms + (one.agent_delay_ms if self.has_default_delay else 0) for one in devices)
+        default = self._default(cib, peer)
+        before_ms = properties(cib).priority_fencing_delay_ms if default is None else default.ms
+        return before_ms + max(delays, default=0)
+
+    def _devices(self, cib: Cib, target: NodeId) -> list[Device]:
+        return [device for level in levels_for(cib, target, self._fencer.agents.caller) for device in level]
 
     def _is_qualified(self, now: Millis, peer: NodeId) -> bool:
         """Do enough ping nodes answer? A node that has lost them, too, may be the one that is cut off."""
@@ -309,7 +351,7 @@ class TwoNodeClaim:
         self._is_fencing = True
         cib = self._state.log.cib
         operation = "off" if stays_off(self._state, peer) else properties(cib).fence_operation
-        delay_ms, is_repeat = self._delay_ms(now, peer), self._retries.is_repeat(now, peer)
+        delay_ms, is_repeat = self._delay_ms(now, peer) + self._default_ms(peer), self._retries.is_repeat(now, peer)
         outcomes = self._fencer.request(
             now, cib, peer, incarnation, operation, delay_ms, has_to_end=True, is_repeat=is_repeat
         )

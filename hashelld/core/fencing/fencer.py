@@ -108,8 +108,8 @@ class Fencer:
         """Fence this incarnation of a node: `off`, `reboot`, or `on`. The caller makes sure that it may be fenced now.
 
         If an equal request is under way, this one joins it. A different request for the same node (another incarnation
-        or operation) waits until that has ended; only the newest one waits. Before the first device, `extra_ms` is
-        added to the device's own delay. With `has_to_end`, it is not enough to cut off the target's access; with
+        or operation) waits until that has ended; only the newest one waits. `extra_ms` is added to the delay of the
+        first device that knows the target. With `has_to_end`, it is not enough to cut off the target's access; with
         `path`, only one device is asked to do that, whatever else happens to the target. In both cases, and with
         `needs_device`, the target's watchdog does not follow devices that fail.
         """
@@ -338,7 +338,8 @@ class Fencer:
         if request.current.operation != "on" and not (request.delegate and request.is_called):
             delay = device.delay_base_ms + self._draw(device.delay_max_ms - device.delay_base_ms)
             assert 0 <= delay <= device.delay_max_ms
-            delay += request.extra_ms if request.level == request.step == 0 else 0
+            delay += request.extra_ms
+            request.extra_ms = 0
         if delay == 0:
             self._queue.append(request)
             return []

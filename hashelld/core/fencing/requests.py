@@ -93,7 +93,7 @@ class Request:
     operation: str
     levels: tuple[Level, ...]
     extra_ms: Millis
-    """An additional delay before the first device."""
+    """An additional delay before the first device that knows the target; 0 once it has begun."""
     began_ms: Millis
     path: ResourceId | None = None
     """Only this device is to cut off the target's access; the target keeps running."""

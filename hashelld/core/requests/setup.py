@@ -46,4 +46,5 @@ def setup_of(machines: Machines) -> Setup:
         agents={name: briefly(abilities) for name, abilities in machines.fencer.agents.known.items()},
         distrusts=tuple(one for one in state.incidents.of_kind(DISTRUST) if not one.is_over),
         checks=machines.checks.known(),
+        has_default_delay=machines.claim.has_default_delay,
     )

@@ -282,3 +282,9 @@ def test_a_device_is_not_queried_again_before_it_restores_the_power():
     rig.succeed()
     assert rig.actions == ["status", "off", "status", "on"]
     assert rig.notes == ["fence.asked", "fence.called", "fence.asked", "fence.called"]
+
+
+def test_the_delay_of_a_claim_is_not_skipped_with_a_device(rig):
+    rig.request(cib(device("d1", **DYNAMIC), device("d2")), extra_ms=10_000)
+    rig.end(0, stdout="node2,\n")
+    assert (rig.actions, rig.machine.deadline()) == (["list"], 10_000)

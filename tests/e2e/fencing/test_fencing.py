@@ -152,11 +152,12 @@ def test_if_the_controller_is_silent_takeover_waits_for_a_confirmation(tmp_path)
         wait_until(lambda: network.holders() == ["node2"], FENCING_LIMIT_S, "node2 serves")
 
 
-def test_if_two_nodes_lose_each_other_the_preferred_one_survives(tmp_path):
+@pytest.mark.parametrize("delay", [{}, {"pcmk_delay_base": "node1:4s;node2:0s"}], ids=["default", "written"])
+def test_if_two_nodes_lose_each_other_the_preferred_one_survives(tmp_path, delay):
     """Both try to fence each other. A fencing delay lets one win, and the service never runs twice."""
     with running(tmp_path, ("node1", "node2"), quorum="two_node = true") as cluster:
         network = cluster.network
-        devices = cluster.bmcs.devices(power_wait="0", pcmk_delay_base="node1:4s;node2:0s")
+        devices = cluster.bmcs.devices(power_wait="0", **delay)
         cluster.start(SERVICE + devices + "property stonith-action=off\n")
         with Probe(network) as probe, Watch(network) as watch:
             cluster.await_answer(probe, "node1")
@@ -164,6 +165,7 @@ def test_if_two_nodes_lose_each_other_the_preferred_one_survives(tmp_path):
             cluster.await_dead("node2")
             stays(lambda: network.holders() == ["node1"], 5.0, "node1 keeps running the service")
             assert cluster.bmcs.of["node1"][0].is_on
+            assert "fence.called" not in network["node2"].path("/var/lib/hashell/log").read_text()
             assert watch.most_at_once(at) == 1, watch.changes
             assert probe.outage(at) < 1.0
 

@@ -238,3 +238,10 @@ def test_the_interface_is_found_however_an_address_is_written(written: str, inte
         toml, "/etc/hashelld.toml", "n1", Cib(()), quorum=None, interfaces={ip_address("fd00::a"): "ens3"}
     )
     assert origin.interface == interface
+
+
+@pytest.mark.parametrize("written", ["", "pcmk_delay_max=9"])
+def test_the_default_delay_of_a_pair_has_to_be_written_for_pacemaker(tmp_path: Path, written: str):
+    crm = f'{NODES}primitive fence stonith:fence_x params pcmk_host_list="n1 n2" {written}\n'
+    told = "\n".join(export(tmp_path, "corosync", CLUSTERS["a pair"], crm).warnings)
+    assert ("set pcmk_delay_base=n1:13s in the device that fences n1" in told) == (not written)

@@ -224,6 +224,8 @@ def test_a_link_counts_only_if_both_nodes_hear_each_other() -> None:
     shell = cluster(TWO, node2=SelfCheck(silent=((), (N1,))))
     set_up(shell, links=tuple(Link(address=one, peers=(N2,)) for one in ("10.0.0.1", "10.0.1.1")))
     assert "race to fence" in loss(shell, "10.0.0.1").text
+    set_up(shell, has_default_delay=True)
+    assert loss(shell, "10.0.0.1").text == "node1 fences node2, and takes over"
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,7 @@ from hashelld.core.consensus.two_node import ISOLATED_WAIT_MS
 from hashelld.core.events import NetworksSeen
 from hashelld.model.cut_off import CutOffFrom, cut_off_from
 from hashelld.model.incident import OUTAGE
+from hashelld.takeover.devices import POWER_OFF_MS
 from hashelld.wire.self_check import Network, Reached
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import finish, other, say, settled, shots, status_of
@@ -166,7 +167,7 @@ def test_an_isolated_node_takes_over_in_the_end():
     see_gateway(world, *world.names)
     isolate(world, "n1")
     world.host("n2").power_cut()
-    world.run(ISOLATED_WAIT_MS)
+    world.run(POWER_OFF_MS + ISOLATED_WAIT_MS)
     assert shots(world) == []
     assert [one.waits_for for one in status_of(world, "n1").takeovers] == ["fencing-delay"]
     world.until(lambda: world.active_on("vip") == ["n1"] and bool(shots(world)), 5_000, "n1 has taken over")

@@ -75,3 +75,15 @@ def test_priorities_decide_like_a_delay(*, is_deaf: bool) -> None:
     world.cut_way(*((other, favoured) if is_deaf else (favoured, other)))
     world.run(30_000)
     assert shots(world) == [(favoured, other)]
+
+
+def test_the_delay_of_an_agent_is_no_tie() -> None:
+    """The simulated agent does not wait. A real one would end its delay when the wait for a tie ends."""
+    world = pair_with("lan")
+    for name, delay in (("n1", "delay=10"), ("n2", "")):
+        say(world, f"configure primitive of-{name} stonith:fence_sim params pcmk_host_list={name} {delay} --force")
+    say(world, "configure delete fencing --force")
+    world.run(2_000)
+    world.cut_way("n1", "n2")
+    world.run(world.deadtime_ms + 300)
+    assert ("n1", "n2") in shots(world)
