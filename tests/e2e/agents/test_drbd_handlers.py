@@ -31,7 +31,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoopbackCluste
     with LoopbackCluster(folder, ("node1", "node2"), "two_node = true", timers) as made:
         made.start()
         text = f"""
-            primitive power stonith:fence_dummy params status_file={folder}/power pcmk_host_list="node1 node2"
+            primitive power stonith:fence_dummy params status_file={folder}/power pcmk_host_list="node1 node2" delay=0
             primitive disk ocf:hashell:Stateful params drbd_resource=r0
             clone disks disk meta promotable=true
         """

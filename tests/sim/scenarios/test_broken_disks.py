@@ -8,6 +8,7 @@ import pytest
 
 from hashelld.model.agents.device import SBD_AGENT
 from hashelld.model.ids import NodeId
+from hashelld.takeover.devices import POWER_OFF_MS
 from tests.sim.checks.convergence import converge
 from tests.sim.features.sbd.world import SbdWorld
 from tests.sim.machines.disk import Trouble
@@ -80,7 +81,8 @@ def test_a_node_that_cannot_stop_its_resources_is_fenced(cluster: str, stop: str
     else:
         agents.slow_ms[resource, "stop"] = 600_000
     break_disk(world, node, has_system=stop == "is overdue")
-    await_takeover(world, node, resource, 40_000 if stop == "cannot run" else 15_000)
+    delay_ms = POWER_OFF_MS if cluster in ("sbd", "pair") else 0
+    await_takeover(world, node, resource, delay_ms + (40_000 if stop == "cannot run" else 15_000))
     assert {*resets(world), *(target for _, target in shots(world))} == {node}
 
 

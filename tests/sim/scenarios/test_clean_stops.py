@@ -150,6 +150,7 @@ def test_those_who_follow_a_clean_stop_see_no_bad_event(cluster: str, who: str) 
 @pytest.mark.parametrize("cluster", ["pair", "three"])
 def test_those_who_follow_a_crash_see_bad_events(cluster: str) -> None:
     world = CLUSTERS[cluster]()
+    say(world, "resource param fencing set pcmk_delay_base 0 --force")
     dc, member = pair(world)
     assert f"{dc} is offline" in bad_events(world, member, world.host(dc).power_cut)
 
