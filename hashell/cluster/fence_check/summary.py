@@ -13,6 +13,7 @@ from hashell.outcomes.status import Instance
 from hashell.views.times import local_time, without_today
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.model.duration import format_duration
 from hashelld.model.incident import Incident
 from hashelld.model.wording import capitalized, listed
 from hashelld.takeover.coverage import RUNS_ON, Cover, Coverage, Means
@@ -41,6 +42,8 @@ def fencing_table(
         last = local_time(last_fenced(cover.node, status, incidents).at_ms)
         is_hidden = status.is_restricted and cover.means is Means.NONE
         text = _HIDDEN if is_hidden else _means(cover, has_devices=bool(devices), is_on=is_on)
+        if (default := coverage.default_delay) and default.winner == cover.node:
+            text += f"; if it is lost, {default.waiting} first waits {format_duration(default.ms)} (default delay)"
         rows.append((cover.node, cover.means.value, " ".join(_devices_of(cover)), last, text))
     notes = list(
         _of_devices([one for one in devices if not names or one.resource in names], used, has_nodes=bool(covers))
