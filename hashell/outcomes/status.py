@@ -9,6 +9,8 @@ from hashelld.model.ids import NodeId
 
 UNKNOWN: Final = "Unknown"
 """The role of a resource that may be running or not."""
+NOT_WATCHED: Final = "not watched"
+"""What is said of a started resource without a monitor, instead of saying that it runs."""
 
 
 class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -52,6 +54,10 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """It has had such a failure since its last cleanup."""
     is_blocked: bool = False
     """The cluster does nothing with it until a cleanup, for example after a failed stop. It is then not managed."""
+    is_watched: bool = True
+    """False: it was started, but it has no recurring monitor for its role, so nobody knows whether it still runs."""
+    monitor_command: str = ""
+    """The command that adds the monitor; empty if it is watched, not managed, to be stopped, or declines a monitor."""
 
     @property
     def is_given_up(self) -> bool:

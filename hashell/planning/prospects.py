@@ -36,7 +36,7 @@ from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import STAGES, Kind, Stage
+from hashelld.policy.state.stages import Kind, Stage
 
 
 _PASSING: Final = (source_of("cli-"), source_of(CONSTRAINT))
@@ -150,15 +150,6 @@ class Prospects:
         """Does any part of a resource count as active?"""
         top = self._situation.named(name)
         return top is not None and top.is_active()
-
-    def unmonitored(self) -> Iterator[tuple[str, bool]]:
-        """The running primitives without a recurring monitor, each with whether only its promoted role lacks one."""
-        for item in self._situation.primitives():
-            if item.active and _is_service(item) and item.top.kind is not Kind.BUNDLE:
-                monitors = (op for op in item.ops.values() if op.name == "monitor" and op.interval_ms and op.is_enabled)
-                stages = {STAGES.get(op.role) for op in monitors} - {Stage.STOPPED}
-                if not stages or (item.stage is Stage.PROMOTED and Stage.PROMOTED not in stages):
-                    yield item.base_id, bool(stages)
 
     # -- The placement
 

@@ -398,6 +398,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         if nodes and busy_on and nodes != busy_on:
             note += f" on {' '.join(busy_on)}"
     failures = dict.fromkeys(failure for state in states for failure in state.failures)
+    unwatched = [state for state in states if not state.is_watched and state.role is role and state.is_sure]
     agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(
         resource=name,
@@ -418,7 +419,17 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         is_removed=not is_configured,
         ignored_failures=tuple(dict.fromkeys(text for state in states for text in state.ignored)),
         is_failure_ignored=any(state.is_failure_ignored for state in states),
+        is_watched=not unwatched,
+        monitor_command=_monitor_command(name, unwatched[0]) if unwatched and stopped is None else "",
     )
+
+
+def _monitor_command(name: str, state: InstanceState) -> str:
+    """The command that adds the monitor that an instance lacks; empty if it should get none."""
+    if not (state.free_interval and state.is_managed):
+        return ""
+    role = ":Promoted" if state.role is Role.PROMOTED else ""
+    return f"configure monitor {name}{role} {state.free_interval}"
 
 
 def _container(cib: Cib, parents: tuple[Group | Clone | Bundle, ...]) -> str:

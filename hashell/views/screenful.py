@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes import CRITICAL, NOTE, Finding, StatusReport
-from hashell.outcomes.status import Instance, NodeLine, TicketLine
+from hashell.outcomes.status import NOT_WATCHED, Instance, NodeLine, TicketLine
 from hashell.views.faults import Fault, faults_in
 from hashell.views.findings import INDENT, by_label, fault_line, fault_lines, render_findings, short_fault_lines
 from hashell.views.layout import height_of, width_of, wrap
@@ -321,7 +321,8 @@ def _service_row(part: _Part) -> Instance:
         if stopped and not lead.activity:
             note = f"{len(names) - len(stopped)} of {len(names)} run; not {shortened(stopped, 2)}"
     kind = f"group of {len(names)}" if lead.container == "group" else lead.container
-    return replace(lead, resource=lead.group, group="", agent=kind, nodes=_few(nodes), note=note)
+    is_watched = all(one.is_watched for one in members)
+    return replace(lead, resource=lead.group, group="", agent=kind, nodes=_few(nodes), note=note, is_watched=is_watched)
 
 
 def _lead_of(members: Iterable[Instance]) -> Instance:
@@ -353,4 +354,6 @@ def _state_of(service: _Part) -> str:
         return role_of(lead)[0].lower()
     if not lead.is_managed:
         return "unmanaged"
+    if not all(one.is_watched for one in service.instances):
+        return NOT_WATCHED if service.is_well else "started with problems"
     return "running" if service.is_well else "running with problems"

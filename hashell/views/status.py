@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from hashell.outcomes import CRITICAL, StatusReport
-from hashell.outcomes.status import UNKNOWN, Instance, NodeLine, OperationLine, TicketLine
+from hashell.outcomes.status import NOT_WATCHED, UNKNOWN, Instance, NodeLine, OperationLine, TicketLine
 from hashell.views.findings import render_findings
 from hashell.views.incident_text import span_text
 from hashell.views.layout import Cell, blocks, columns, height_of, one_line, paragraph, table_width, width_of
@@ -252,7 +252,8 @@ def instance_cells(instance: Instance, theme: Theme) -> list[Cell]:
     style = Style.GOOD if is_up else bad_or_idle
     note = "" if role == instance.activity else instance.note
     ignored = "failure ignored" if instance.is_failure_ignored else ""
-    remarks = (management_of(instance), ignored, as_shown(doubt_of(instance), theme), note)
+    unwatched = "" if instance.is_watched else NOT_WATCHED
+    remarks = (management_of(instance), unwatched, ignored, as_shown(doubt_of(instance), theme), note)
     notes = [remark for remark in remarks if remark]
     cells = [
         Cell(theme.mark("on" if is_up else "bad" if instance.failures else "off"), style),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from functools import lru_cache
 from typing import Final
 
@@ -61,3 +62,13 @@ def format_duration(span_ms: int) -> str:
         if span_ms and span_ms % factor == 0:
             return f"{span_ms // factor}{unit}"
     return f"{span_ms}ms" if span_ms else "0s"
+
+
+def free_interval(interval: str, used: Collection[int]) -> str:
+    """The interval, or the next full second whose milliseconds are not in `used`."""
+    span_ms = parse_duration(interval)
+    if not span_ms or span_ms not in used:
+        return interval
+    while span_ms in used:
+        span_ms += 1000
+    return f"{span_ms // 1000}s"

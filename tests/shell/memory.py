@@ -52,6 +52,8 @@ primitive queue ocf:test:Dummy
 group apps cache queue
 location web-prefers-node1 web 100: node1
 """
+WATCHED = WEB.replace("ocf:test:Dummy", "ocf:test:Dummy op monitor interval=10s")
+"""The same with a monitor for every resource, so that nothing is wrong."""
 SETTLE_ROUNDS_MAX = 20
 _SETTLED: dict[bytes, bytes] = {}
 """Thousands of tests go through the same few states, so each is planned once. Each test gets a copy of the nodes."""

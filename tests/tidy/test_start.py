@@ -131,7 +131,8 @@ def test_daily_commands_load_no_policy_engine_while_the_cluster_rests(daemon: Da
     """The first command after a change does, and so does a stop for which a busy machine delays the DC's forecast."""
     loaded_by_status(
         daemon,
-        "property stonith-enabled=false" + "".join(f"\nprimitive {name}web ocf:hashell:Dummy" for name in "abcde"),
+        "property stonith-enabled=false"
+        + "".join(f"\nprimitive {name}web ocf:hashell:Dummy op monitor interval=1h" for name in "abcde"),
     )
 
     def is_light(line: str, printed: str) -> bool:

@@ -7,6 +7,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from hashell.commands.configure import typed_monitors
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.redefinition import redefined
@@ -44,6 +45,9 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     # In a script, an id that is defined twice is more likely a mistake than a correction.
     again = set() if session.options.is_script else redefined(session.draft.cib, statements, session.uncommitted_ids())
     base = _without(session, statements, again if mode is Mode.CREATE else set())
+    adds_monitors = typed_monitors.may_add(session, statements)
+    if adds_monitors:
+        base, statements[0] = typed_monitors.making_room(session, base, statements[0])
     edits, more = lower(statements, base, mode, resolver(session), is_forced=force)
     if mode is Mode.UPDATE:
         edits = _with_old_parts(base, edits)
@@ -52,6 +56,9 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     edits, left_out = _accepted(base, edits)
     origin = Origin(text, tuple(statements))
     refuse((*found, *more), origin)
+    added: typed_monitors.Added = {}
+    if adds_monitors:
+        edits, added = typed_monitors.with_monitors(session, base, statements, edits)
     if keyword == PROPERTY:
         after = apply(base, edits)
         agreed, overruled = agreeing(base, after, (item for one in statements for item in one.objects))
@@ -61,7 +68,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     more_edits = following(session.draft.cib, edits)
     said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
     return replace(
-        said,
+        typed_monitors.with_notes(said, added),
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),
     )
 

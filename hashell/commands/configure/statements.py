@@ -46,7 +46,9 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
 def configure_primitive(session: Session, statement: Rest) -> Outcome:
     """Define a resource.
 
-    An agent starts, stops and monitors it.
+    An agent starts, stops and monitors it. If neither the statement nor its template has a recurring monitor, it gets
+    the one that the agent advises, and another for the promoted role if the agent can promote. For none, write
+    `op monitor enabled=false`.
 
     A parameter with the value secret:NAME is read from the file /etc/hashell/secrets/NAME on the node that runs the
     agent. The file has one line and mode 0600, and is the same on every node; `resource secret` creates it. In meta
@@ -327,7 +329,11 @@ def configure_update(session: Session, statement: Rest) -> Outcome:
     CONFIGURE, "monitor", examples=("configure monitor web 10s:20s", "configure monitor db:Promoted 5s"), in_web=True
 )
 def configure_monitor(session: Session, statement: Rest) -> Outcome:
-    """Add a recurring monitor to a primitive."""
+    """Add a recurring monitor to a primitive.
+
+    It replaces the advised monitor that has the same interval, or in a primitive that is not committed yet, the one
+    for the same role. Without a timeout, it gets the advised one if the default is shorter.
+    """
     return _add(session, "monitor", statement)
 
 

@@ -277,7 +277,7 @@ def _check_unique(
 def _implied(agent: Agent, sets: tuple[AttributeSet, ...]) -> frozenset[str]:
     """The operations that work although the meta-data may not list them."""
     is_mapped = agent.standard == "stonith" and any(pair.name == "pcmk_monitor_action" for pair in pairs_of(sets))
-    return _ALWAYS | {"monitor"} if is_mapped else _ALWAYS
+    return _ALWAYS | {"monitor"} if is_mapped or agent.standard == "ocf" else _ALWAYS  # Each probe is a monitor.
 
 
 def _check_operations(
@@ -298,7 +298,8 @@ def _check_operations(
             continue
         wanted = _advised_timeout_ms(metadata, operation)
         written = operation.option("timeout")
-        if not written and operation.name in extended:
+        is_off = operation.name == "monitor" and parse_boolean(operation.option("enabled") or "") is False
+        if is_off or (not written and operation.name in extended):
             continue
         timeout = parse_duration(written or default_timeout)
         if wanted is not None and timeout is not None and timeout < wanted[0]:

@@ -95,6 +95,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.half_supported,
     resources.unpromoted,
     resources.held_back,
+    resources.unwatched,
     tickets.tickets,
     rebuilds.unfinished,
     _holds,
@@ -128,7 +129,7 @@ def _thorough_sources() -> tuple[Source, ...]:
     """These take longer, or tell what is not urgent. The status neither asks nor loads them."""
     from hashell.status.findings import readiness, risks
 
-    return (risks.secrets, risks.risks, risks.unmonitored, readiness.losses, readiness.relied_on, readiness.unexamined)
+    return (risks.secrets, risks.risks, readiness.losses, readiness.relied_on, readiness.unexamined)
 
 
 def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:

@@ -45,7 +45,7 @@ LABELS: Final = {
     "KEY": "the cluster key is being replaced, or a daemon has refused its key file",
     "VERSION": "the nodes run different versions of hashelld",
     "NOTICE": "the daemon has a warning or does only a part of what is configured",
-    "RISK": "something may cause trouble later; only cluster health and the web UI show it",
+    "RISK": "something may cause trouble later, such as a resource that no monitor watches",
     "EARLIER": "problems of the last 24 hours that are resolved",
 }
 """Every label with its meaning, in the order in which findings of the same severity are shown. At most 8 letters."""

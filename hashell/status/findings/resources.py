@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import CRITICAL, WARNING, CheckState, Finding
+from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
 from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, service_of
@@ -488,3 +488,14 @@ def _unmanaged(facts: Facts) -> Iterator[Finding]:
 def _is_in_maintenance(facts: Facts, name: str) -> bool:
     found = facts.cib.find(name)
     return isinstance(found, Resource) and parse_boolean(value_of(found.meta, "maintenance") or "") is True
+
+
+def unwatched(facts: Facts) -> Iterator[Finding]:
+    """One note for all services that count as started even after they have failed, unless they decline a monitor."""
+    found = [one for one in facts.instances if one.monitor_command]
+    if not found:
+        return
+    names = tuple(dict.fromkeys(one.resource for one in found))
+    lack = "a monitor for the promoted role" if all(one.role == "Promoted" for one in found) else "a monitor"
+    text = f"{some(names)} {by_count(len(names), 'is', 'are')} not watched: without {lack}, a failure goes unnoticed"
+    yield Finding(NOTE, "risk", "RISK", text, names[0], resources=names, command=found[0].monitor_command)

@@ -8,7 +8,7 @@ from typing import Final
 from hashell.configuration.secret_references import flaws
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.planning.readiness.voters import electorate_of
-from hashell.status.findings.facts import Facts, once_for_a_state, some
+from hashell.status.findings.facts import Facts
 from hashell.status.findings.fencing import counts_on_watchdogs
 from hashell.views.incident_text import span_text
 from hashell.views.times import local_time
@@ -17,7 +17,7 @@ from hashelld.config.timers import OFFERED_TIMERS
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
-from hashelld.model.wording import by_count, times
+from hashelld.model.wording import times
 from hashelld.takeover.votes import NOBODY, Decision, arbiter_of, judge, needed, votes_of
 from hashelld.wire.client import StatusIs
 from hashelld.wire.drops import DROPS, ROUTINE
@@ -63,18 +63,6 @@ def risks(facts: Facts) -> Iterator[Finding]:
             advice = f"a user or program on {status.node} sends these; the log of hashelld shows when"
         text = f"{one.count} {one.kind} dropped by {status.node}: {what}"
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
-
-
-@once_for_a_state
-def unmonitored(facts: Facts) -> Iterator[Finding]:
-    """Services that count as running even after they have failed."""
-    found = dict(facts.prospects.unmonitored())
-    for is_role, option in ((False, "interval=10s"), (True, "interval=9s role=Promoted")):
-        if names := tuple(name for name, only_role in found.items() if only_role is is_role):
-            lack = f"{by_count(len(names), 'has', 'have')} no monitor{' for the promoted role' if is_role else ''}"
-            text = f"{some(names)} {lack}: the cluster would not notice a failure"
-            advice = f"add op monitor {option} with: configure edit {names[0]}"
-            yield Finding(NOTE, "risk", "RISK", text, names[0], resources=names, advice=advice)
 
 
 def without_address(names: Sequence[str]) -> Iterator[Finding]:

@@ -43,6 +43,12 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
         "Is the resource running somewhere? Resources that are stopped on purpose are left out",
         tuple(({"resource": name}, runs[name]) for name in dict.fromkeys(one.resource for one in wanted)),
     )
+    if unwatched := dict.fromkeys(one.resource for one in report.instances if not one.is_watched):
+        yield Metric(
+            "hashell_resource_unwatched",
+            "The resource has no monitor, so hashell_resource_up only says that it was started",
+            tuple(({"resource": name}, True) for name in unwatched),
+        )
     if doubts := [(one.resource, node) for one in report.instances for node in one.may_run_on]:
         yield Metric(
             "hashell_resource_may_run",

@@ -8,12 +8,14 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding, StatusReport
+from hashell.outcomes.status import NOT_WATCHED
+from hashell.status.findings.facts import some
 from hashell.status.findings.find import critical_fault
 from hashell.status.findings.labels import NOT_RUNNING
 from hashell.status.monitoring.figures import figures
 from hashell.status.monitoring.ranges import Range
 from hashell.views.faults import faults_in
-from hashelld.model.wording import listed
+from hashelld.model.wording import by_count, listed
 
 
 _TOLD_MAX: Final = 3
@@ -49,6 +51,8 @@ def judge(
         told[_TOLD_MAX:] = [f"{len(told) - _TOLD_MAX} more"]
     if state is not CheckState.CRITICAL:
         told.append(_well(report, resources, nodes, values["nodes_online"]))
+        if resources or not nodes:
+            told += _unwatched(report, resources)
     readiness = report.readiness and report.readiness.beside(critical_fault(exceeded))
     return Checked(
         state=state,
@@ -89,7 +93,10 @@ def _well(
         name = next(iter(resources))
         if places:
             is_paused = any(one.kind == "maintenance" and one.is_about(resources) for one in report.findings)
-            return f"{name} {'was last seen' if is_paused else 'is'} running on {', '.join(places)}"
+            state = "was last seen running" if is_paused else "is running"
+            if not all(one.is_watched for one in report.instances if one.resource in resources):
+                state = "was started"
+            return f"{name} {state} on {', '.join(places)}"
         if lacking := [one.text for one in report.findings if one.kind == "ticket" and one.is_about(resources)]:
             return lacking[0]
         is_meant = not any(one.kind in NOT_RUNNING and one.is_about(resources) for one in report.findings)
@@ -109,4 +116,19 @@ def _running(report: StatusReport) -> str:
     if report.is_in_maintenance:
         return "no service is monitored"
     is_paused = any(one.kind == "maintenance" and one.resources for one in report.findings)
+    started = [one for one in report.instances if one.nodes and not one.agent.startswith("stonith:")]
+    if not all(one.is_watched for one in started):
+        is_any_watched = any(one.is_watched and one.is_managed for one in started)
+        return "every watched service runs" if is_any_watched else "no service is watched"
     return "every managed service runs" if is_paused else "every service runs"
+
+
+def _unwatched(report: StatusReport, resources: Collection[str]) -> list[str]:
+    """The started resources for which the check cannot vouch, with the command that gives one of them a monitor."""
+    found = [one for one in report.instances if not one.is_watched and (not resources or one.resource in resources)]
+    if not found:
+        return []
+    names = tuple(dict.fromkeys(one.resource for one in found))
+    text = f"{some(names)} {by_count(len(names), 'is', 'are')} {NOT_WATCHED}"
+    command = next((one.monitor_command for one in found if one.monitor_command), "")
+    return [f"{text} (hashell {command})" if command else text]

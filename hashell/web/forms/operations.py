@@ -6,6 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.configuration.monitors import Monitors
 from hashell.grammar.completion import values
 from hashell.grammar.offers import words
 from hashell.session.session import Session
@@ -17,8 +18,9 @@ from hashelld.cib.document import OP_DEFAULTS
 from hashelld.model.agents.metadata import Metadata
 from hashelld.model.agents.units import UNIT_CLASSES, UNIT_TIMEOUT
 from hashelld.model.duration import parse_duration
-from hashelld.model.options import OPERATION_ATTRIBUTES, newer_role
-from hashelld.model.resource import Agent, NvPair, Operation
+from hashelld.model.ids import ResourceId
+from hashelld.model.options import OPERATION_ATTRIBUTES
+from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 
 
 ROW: Final = "operation"
@@ -62,26 +64,19 @@ def _with_option(operation: Operation, name: str, value: str) -> Operation:
 
 def advised_operations(session: Session, agent: Agent) -> tuple[Operation, ...]:
     """What a new resource begins with: a monitor for each role, and the timeouts that the agent advises."""
-    if agent.standard == "stonith":
-        return (_operation("monitor", interval="60s"),)
-    if agent.standard in UNIT_CLASSES and session.client.software == HASHELLD:  # It takes systemd's timeouts.
-        return (_operation("monitor", interval="20s"),)
+    is_own = session.client.software == HASHELLD
+    new = Primitive(id=ResourceId(""), agent=agent)
+    monitors = Monitors(session.cib(), session.agents.metadata, is_own=is_own).completed(new, is_typed=True).operations
+    if agent.standard == "stonith" or (agent.standard in UNIT_CLASSES and is_own):  # It takes systemd's timeouts.
+        return monitors
     if (metadata := session.agents.metadata(agent)) is None:
-        once = (_operation(name, timeout=UNIT_TIMEOUT) for name in _ONCE[:2])
-        return (_operation("monitor", interval="20s", timeout=UNIT_TIMEOUT), *once)
-    monitors: dict[str, Operation] = {}
+        return (*monitors, *(_with_timeout(name, UNIT_TIMEOUT) for name in _ONCE[:2]))
     others: dict[str, Operation] = {}
     for action in metadata.actions:
-        timeout = action.timeout if parse_duration(action.timeout) else ""
-        if action.name in _ONCE and timeout:
-            others.setdefault(action.name, _operation(action.name, timeout=timeout))
-        elif action.name == "monitor":
-            role = "Promoted" if newer_role(action.role) == "Promoted" else ""
-            seconds = max(1, (parse_duration(action.interval) or 10_000) // 1000)
-            seconds += any(one.interval_ms == 1000 * seconds for one in monitors.values())  # Each needs its own.
-            monitors.setdefault(role, _operation("monitor", interval=f"{seconds}s", timeout=timeout, role=role))
-    return (*monitors.values(), *others.values())
+        if action.name in _ONCE and parse_duration(action.timeout):
+            others.setdefault(action.name, _with_timeout(action.name, action.timeout))
+    return (*monitors, *others.values())
 
 
-def _operation(name: str, **options: str) -> Operation:
-    return Operation(name, tuple(NvPair(*one) for one in options.items() if one[1]))
+def _with_timeout(name: str, timeout: str) -> Operation:
+    return Operation(name, (NvPair("timeout", timeout),))

@@ -9,7 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.outcomes import StatusReport
-from hashell.outcomes.status import UNKNOWN, Instance, NodeLine
+from hashell.outcomes.status import NOT_WATCHED, UNKNOWN, Instance, NodeLine
 from hashell.views.status import management_of
 from hashell.views.theme import Style
 from hashell.views.times import since
@@ -105,6 +105,7 @@ def _remarks(instances: tuple[Instance, ...]) -> Html | None:
         "stopped" if is_idle and first.role != UNKNOWN and not first.note else "",
         *(doubt_of(one) for one in instances),
         management_of(first),
+        "" if all(one.is_watched for one in instances) else NOT_WATCHED,
         first.note,
         "failed" if any(one.failures for one in instances) else "",
         "failure ignored" if first.is_failure_ignored else "",

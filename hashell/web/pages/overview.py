@@ -6,6 +6,7 @@ from typing import Final
 
 from hashell.errors import Refused
 from hashell.outcomes import NOTE, StatusReport
+from hashell.outcomes.status import NOT_WATCHED
 from hashell.planning.waiting.activity import under_way
 from hashell.session.session import Session
 from hashell.status.events import events
@@ -47,13 +48,17 @@ def overview(session: Session, viewer: Viewer, query: Query) -> Page:
 def _problems(report: StatusReport, viewer: Viewer) -> Html:
     faults = faults_in(report.findings)
     found = [one for one in faults if one.finding.state is not NOTE]
-    notes = fault_list((one for one in faults if one.finding.state is NOTE and one.finding.label != "RISK"), viewer)
+    lesser = (one for one in faults if one.finding.state is NOTE)
+    notes = fault_list((one for one in lesser if one.finding.label != "RISK" or one.finding.command), viewer)
     if not found:
         values = figures(report)
         online, total = values["nodes_online"]
         running, _wanted = values["resources_running"]
-        nodes, resources = counted(int(total or 0), "node"), counted(int(running), "resource")
+        unwatched = len({one.resource for one in report.instances if not (one.is_watched or one.is_to_stop)})
+        nodes, resources = counted(int(total or 0), "node"), counted(int(running) - unwatched, "resource")
         what = f"{online:g} of {nodes} online, {resources} running"
+        if unwatched:
+            what += f", {unwatched} {NOT_WATCHED}"
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), notes)
     title = counted(len(found), "problem")
     return joined(tag("h2", title, data_title=title), fault_list(found, viewer), notes)

@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
+from hashelld.model.duration import free_interval
 from hashelld.model.history import (
     OCF_FAILED_PROMOTED,
     OCF_OK,
@@ -19,12 +20,15 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.resource import Primitive
 from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.items import Item
+from hashelld.policy.state.operations import declines_monitor
 from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import STAGES, Kind
 
 
 __all__ = [
@@ -54,6 +58,8 @@ _DONE: Final = {
     "migrate_to": Role.STOPPED,
 }
 _SILENT: Final = frozenset({"monitor", "notify"})
+_INTERVAL: Final = "10s"
+"""Is proposed for a monitor that a resource lacks."""
 
 
 class InstanceState(msgspec.Struct, frozen=True):
@@ -76,6 +82,10 @@ class InstanceState(msgspec.Struct, frozen=True):
     """The failures that are not in `failures`, because of on-fail=ignore."""
     is_failure_ignored: bool = False
     """Such a failure is on record, even if it is over."""
+    is_watched: bool = True
+    """False: it is active, and no recurring monitor would notice its failure."""
+    free_interval: str = ""
+    """An interval for the monitor that it lacks; empty if it lacks none, or declines one with enabled=false."""
 
 
 def active(status: NodeStatus) -> dict[ResourceId, Role]:
@@ -145,7 +155,26 @@ def state_on(situation: Situation, shared: InstanceState, item: Item, at: int, r
     """The state of an instance on a node where it counts as active."""
     busy = item.pending if item.pending_node == at else ""
     node = situation.node_id(at)
-    return replace(shared, node=node, role=role, is_managed=item.is_managed, is_removed=item.is_removed, busy=busy)
+    state = replace(shared, node=node, role=role, is_managed=item.is_managed, is_removed=item.is_removed, busy=busy)
+    if not isinstance(item.source, Primitive) or _is_watched(item, role):
+        return state
+    if declines_monitor(situation.attributes, item.source, item.agent):
+        return replace(state, is_watched=False)
+    used = [op.interval_ms for op in item.ops.values() if op.name == "monitor"]
+    return replace(state, is_watched=False, free_interval=free_interval(_INTERVAL, used))
+
+
+def _is_watched(item: Item, role: Role) -> bool:
+    """Has it a recurring monitor for this role, or does it need none?
+
+    A device fences whether it runs or not, and the cluster notices by itself when it loses a remote node.
+    """
+    if item.is_device or item.is_remote_connection or item.top.kind is Kind.BUNDLE:
+        return True
+    roles = {op.role for op in item.ops.values() if op.name == "monitor" and op.interval_ms and op.is_enabled}
+    if "" in roles and role is not Role.PROMOTED:
+        return True
+    return any(STAGES[one].role is role for one in roles if one in STAGES)
 
 
 def _states(situation: Situation, name: ResourceId, items: list[Item]) -> list[InstanceState]:

@@ -51,6 +51,13 @@ def single_operation(attributes: Attributes, source: Primitive, agent: Agent | N
     return implicit_operation(attributes, agent, name, 0, {})
 
 
+def declines_monitor(attributes: Attributes, source: Primitive, agent: Agent | None) -> bool:
+    """Does enabled=false, in a monitor or in the defaults, say that the resource shall have no monitor?"""
+    written = [_read(attributes, one, agent) for one in attributes.operations(source) if one.name == "monitor"]
+    monitors = [one for one in written if one.role != "stopped"]
+    return not all(one.is_enabled for one in monitors or [implicit_operation(attributes, agent, "monitor", 0, {})])
+
+
 def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> Op:
     facts = Facts(attributes.now_ms, agent=agent, operation=operation.name, interval_ms=operation.interval_ms)
     options = dict(attributes.defaults(OP_DEFAULTS, facts))

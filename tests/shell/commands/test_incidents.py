@@ -30,7 +30,7 @@ from hashelld.model.incident import (
     WRONG_KEY,
     Incident,
 )
-from tests.shell.memory import NOON_MS, Shell
+from tests.shell.memory import NOON_MS, WATCHED, Shell
 
 
 NODE1, NODE2 = NodeId("node1"), NodeId("node2")
@@ -78,7 +78,7 @@ KEY = Incident(id="6", kind=WRONG_KEY, at_ms=NOON_MS, node=NODE2, address="10.0.
 
 
 def shell_with(*incidents: Incident) -> Shell:
-    shell = Shell()
+    shell = Shell(WATCHED)
     shell.client.incidents = incidents
     shell.client.status = replace(shell.client.status, incidents=incidents)
     return shell

@@ -235,6 +235,8 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "fail_counts": [],
         "activity": "",
         "busy_on": [],
+        "is_watched": True,
+        "monitor_command": "",
     }
     assert json.loads(to_json(TABLE))["rows"][0] == {"name": "a", "value": "1"}
 

@@ -48,7 +48,8 @@ order chain Optional: odd ( web made )
 op_defaults other-set: timeout=30s
 """
 NEW_WEB = "/add/resource/ocf:test:Web"
-OPERATIONS = "op monitor interval=10s timeout=20s op start timeout=20s"
+OPERATIONS = "op monitor interval=10s op start timeout=20s"
+"""The monitor keeps the timeout of op_defaults, which is longer than the advised one."""
 
 
 class Agents(TestAgents):
@@ -360,13 +361,14 @@ def test_the_form_of_an_object_deletes_it(site: Site, name: str, commands: list[
     assert site.cluster.cib.find(name) is None
 
 
-def test_emptied_rows_are_removed(site: Site) -> None:
+def test_emptied_rows_are_removed_but_a_resource_stays_watched(site: Site) -> None:
     for address, rows in (("/settings/fencing-levels", "level."), ("/edit/web", "operation.")):
         form = Filling(site.browser(), address)
         form.fields |= {key: "" for key in form.fields if key.startswith(rows)}
         form.save()
     assert site.cluster.cib.find("fencing_topology") is None
-    assert site.cluster.cib.find("web").operations == ()
+    (advised,) = site.cluster.cib.find("web").operations
+    assert (advised.name, advised.interval_ms, advised.option("timeout")) == ("monitor", 10_000, None)
 
 
 @pytest.mark.parametrize(("client", "timed"), [(MemoryClient, []), (Pacemaker, ["monitor", "start", "stop"])])

@@ -11,13 +11,20 @@ from hashell.grammar.bind import call_of
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FENCING, OUTAGE, Incident
 from hashelld.wire.client import Fenced
-from tests.shell.memory import NOON_MS, WEB, Shell
+from tests.shell.memory import NOON_MS, WATCHED, WEB, Shell
 from tests.web.pages.scene import ADMIN, PAGES, READER, opened, read
 
 
 def test_nothing_wrong_is_one_line():
-    text = read(Shell()).text
+    text = read(Shell(WATCHED)).text
     assert "Nothing is wrong : 3 of 3 nodes online, 3 resources running" in text
+
+
+def test_what_is_not_watched_is_not_said_to_run():
+    text = read(Shell()).text
+    assert "1 resource running, 2 not watched" in text
+    assert "cache and queue are not watched" in text
+    assert "configure monitor cache 10s" in text
 
 
 def test_the_pages_say_whether_the_cluster_would_survive():
@@ -205,5 +212,5 @@ def test_the_overview_is_searched_by_name_group_node_and_agent(wanted, shown):
     text = read(Shell(), f"/?q={wanted}").text
     table = text.partition("What runs where")[2].split()
     assert [name for name in ("web", "cache", "queue") if name in table] == shown.split()
-    assert "3 resources running" in text
+    assert "1 resource running, 2 not watched" in text
     assert "Runs nothing" not in text

@@ -12,7 +12,7 @@ from hashell.compat.pcs.constraints import rules
 from hashell.compat.pcs.job import Changed, Job, as_id, check_new_id, free_id, resource_in
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.actions import ROLES
+from hashell.configuration.monitors import ROLES
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.references import generated_id

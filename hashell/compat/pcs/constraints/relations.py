@@ -10,8 +10,8 @@ from hashell.compat.pcs.constraints.locations import INFINITY, constrained, role
 from hashell.compat.pcs.job import Changed, Job, check_new_id, free_id
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.actions import ROLES
 from hashell.compat.pcs.resources.removing import without
+from hashell.configuration.monitors import ROLES
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.constraint import Colocation, Constraint, Order, TicketConstraint

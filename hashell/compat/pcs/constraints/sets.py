@@ -21,7 +21,7 @@ from hashell.compat.pcs.constraints.relations import (
 from hashell.compat.pcs.job import Changed, Job
 from hashell.compat.pcs.line import pairs, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.actions import ROLES
+from hashell.configuration.monitors import ROLES
 from hashelld.model.constraint import Colocation, Order, ResourceSet, TicketConstraint
 
 

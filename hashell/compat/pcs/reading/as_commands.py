@@ -15,7 +15,8 @@ from msgspec.structs import asdict
 from hashell.compat.pcs.alerts import named_recipients
 from hashell.compat.pcs.constraints.show_rules import expression, score_text
 from hashell.compat.pcs.job import is_device
-from hashell.compat.pcs.resources.actions import MONITOR, id_of
+from hashell.compat.pcs.resources.actions import id_of
+from hashell.configuration.monitors import MONITOR
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Object, Properties
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER
 from hashelld.model.administration import Alert, FencingLevel, Recipient, Topology

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from hashell.compat.pcs.constraints.show_rules import expression
-from hashell.compat.pcs.resources.actions import ROLES
+from hashell.configuration.monitors import ROLES
 from hashell.planning.expiry import Effect, effect_of
 from hashelld.cib.xml.naming import Reading
 from hashelld.cib.xml.rules import read_rules

@@ -14,9 +14,9 @@ from hashell.compat.pcs.line import parse
 from hashell.compat.pcs.options import admitted
 from hashell.compat.pcs.reading.as_commands import Command, commands_for
 from hashell.compat.pcs.refusal import PcsRefused
-from hashell.compat.pcs.resources.actions import ROLES
 from hashell.compat.pcs.run import function_of
 from hashell.compat.pcs.table import find
+from hashell.configuration.monitors import ROLES
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.edit import EditRefused
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER

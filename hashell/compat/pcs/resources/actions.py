@@ -9,6 +9,7 @@ from typing import Final
 from hashell.compat.pcs.job import free_name
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused
+from hashell.configuration.monitors import LEVEL, MONITOR, ROLES, Options, advised_options, interval_of
 from hashelld.cib.document import Cib
 from hashelld.model.agents.metadata import AdvisedAction, Metadata
 from hashelld.model.duration import parse_duration
@@ -17,19 +18,11 @@ from hashelld.model.wording import by_count
 
 
 NOT_CONFIGURED: Final = frozenset({"meta-data", "status", "validate-all"})
-MONITOR: Final = "monitor"
-MONITOR_INTERVAL: Final = "60s"
-ROLES: Final = {"master": "Promoted", "slave": "Unpromoted"} | {
-    name.lower(): name for name in ("Promoted", "Unpromoted", "Started", "Stopped")
-}
 OPTIONS: Final = (
     "OCF_CHECK_LEVEL", "description", "enabled", "id", "interval", "interval-origin", "name", "on-fail",
     "record-pending", "role", "start-delay", "timeout",
 )  # fmt: skip
 _ON_FAIL: Final = ("block", "demote", "fence", "ignore", "restart", "restart-container", "standby", "stop")
-LEVEL: Final = "OCF_CHECK_LEVEL"
-
-Options = dict[str, str]
 
 
 def typed(groups: Iterable[Sequence[str]], *, may_be_bare: bool = False) -> list[Options]:
@@ -107,43 +100,11 @@ def complete(given: list[Options], advised: Iterable[AdvisedAction], *, only_mon
     named = {one["name"] for one in given}
     found = [{**one, "interval": one.get("interval") or interval_of(one["name"])} for one in given]
     rest = [
-        _as_options(action)
-        for action in advised
-        if action.name not in named | NOT_CONFIGURED and (action.name == MONITOR or not only_monitor)
+        one
+        for one in advised_options(advised)
+        if one["name"] not in named | NOT_CONFIGURED and (one["name"] == MONITOR or not only_monitor)
     ]
-    if not any(one["name"] == MONITOR for one in (*found, *rest)):
-        rest.append({"name": MONITOR, "interval": MONITOR_INTERVAL})
-    taken: dict[str, set[int]] = {}
-    for one in rest:
-        used = taken.setdefault(one["name"], set())
-        one["interval"] = _free_interval(one["interval"], used)
-        used.add(parse_duration(one["interval"]) or 0)
     return sorted((*found, *rest), key=lambda one: one["name"])
-
-
-def interval_of(name: str) -> str:
-    """The interval of an operation for which none is typed."""
-    return MONITOR_INTERVAL if name == MONITOR else "0s"
-
-
-def _as_options(action: AdvisedAction) -> Options:
-    interval = action.interval or interval_of(action.name)
-    advised = {"name": action.name, "interval": interval, "timeout": action.timeout}
-    advised["start-delay"] = action.start_delay
-    if action.depth not in ("", "0"):
-        advised[LEVEL] = action.depth
-    role = ROLES.get(action.role.lower(), action.role)
-    return {name: value for name, value in {**advised, "role": role}.items() if value}
-
-
-def _free_interval(interval: str, used: set[int]) -> str:
-    """The interval, or the next full second that no other operation of this name has."""
-    span_ms = parse_duration(interval)
-    if not span_ms or span_ms not in used:
-        return interval
-    while span_ms in used:
-        span_ms += 1000
-    return f"{span_ms // 1000}s"
 
 
 def _refuse_equal_intervals(given: list[Options]) -> None:

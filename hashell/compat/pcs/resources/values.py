@@ -12,6 +12,7 @@ from hashell.compat.pcs.job import AnyResource, Changed, Job, Shown, is_device, 
 from hashell.compat.pcs.line import joined, pairs, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources import actions, agents
+from hashell.configuration.monitors import LEVEL, MONITOR, ROLES, Options
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import Alert
@@ -93,7 +94,7 @@ def _refuse_emptied(job: Job, known: Metadata | None, primitive: Primitive, empt
         raise PcsRefused(*(f"required {kind} option '{one}' is missing, use --force to override" for one in needed))
 
 
-def _operations(primitive: Primitive, typed: list[actions.Options]) -> tuple[Operation, ...]:
+def _operations(primitive: Primitive, typed: list[Options]) -> tuple[Operation, ...]:
     """The operations; each typed one takes the place of the first of its name (and of its role, if it has one)."""
     operations = list(primitive.operations)
     for one in typed:
@@ -109,9 +110,9 @@ def _operations(primitive: Primitive, typed: list[actions.Options]) -> tuple[Ope
     return tuple(operations)
 
 
-def _place(operations: list[Operation], wanted: actions.Options) -> int | None:
+def _place(operations: list[Operation], wanted: Options) -> int | None:
     same = [at for at, one in enumerate(operations) if one.name == wanted["name"]]
-    if wanted["name"] == actions.MONITOR:
+    if wanted["name"] == MONITOR:
         role = wanted.get("role", "Started")
         same = [at for at in same if (operations[at].option("role") or "Started") == role]
     return same[0] if same else None
@@ -198,10 +199,10 @@ def _refuse_second(job: Job, primitive: Primitive, made: Operation) -> None:
 
 def _purpose(operation: Operation) -> tuple[str | None, ...]:
     """Monitors are not the same if they differ in their role or in how deep they check."""
-    if operation.name != actions.MONITOR:
+    if operation.name != MONITOR:
         return (operation.name,)
     role = (operation.option("role") or "Started").lower()
-    return operation.name, actions.ROLES.get(role), value_of(operation.params, actions.LEVEL)
+    return operation.name, ROLES.get(role), value_of(operation.params, LEVEL)
 
 
 def _described(operation: Operation) -> str:

@@ -241,8 +241,8 @@ def test_health_warns_of_a_cluster_without_fencing() -> None:
         row[1] for row in table.rows if "no address" not in row[1]
     ]  # The names may have no address on this machine.
     assert len(doubts) == 2
-    assert "fencing is disabled" in doubts[0]
-    assert "cache and queue have no monitor" in doubts[1]
+    assert "fencing is disabled" in doubts[1]
+    assert "cache and queue are not watched" in doubts[0]
 
 
 def test_health_reports_only_a_lost_arbiter() -> None:

@@ -225,12 +225,11 @@ def test_a_negative_score_that_a_colocation_outweighs_exposes_nothing() -> None:
 
 def test_health_names_what_no_monitor_looks_at() -> None:
     shell = shell_of(
-        "primitive blind ocf:test:Dummy op monitor interval=5s enabled=false\n"
+        "primitive blind ocf:test:Dummy\n"
         "primitive seen ocf:test:Dummy op monitor interval=5s\n"
         "primitive db ocf:test:Dummy op monitor interval=5s\nclone ms db meta promotable=true\n"
         "location lead ms rule $role=Promoted 5: defined #uname\n"
     )
-    plain, role = (one for one in report(shell.session, is_thorough=True).findings if "no monitor" in one.text)
-    assert {"blind", "seen", "db", "pw"} & set(plain.resources) == {"blind"}
-    assert role.text == "db has no monitor for the promoted role: the cluster would not notice a failure"
+    (found,) = (one for one in report(shell.session, is_thorough=True).findings if "not watched" in one.text)
+    assert {"blind", "seen", "db", "pw"} & set(found.resources) == {"blind", "db"}
     assert checked(shell).state is CheckState.OK

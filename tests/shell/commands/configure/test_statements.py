@@ -35,8 +35,8 @@ def test_first_words_and_keywords_may_be_in_any_case() -> None:
 def test_unreferenced_ids_are_shown_only_on_request() -> None:
     shell = Shell()
     shell.run("configure primitive more ocf:test:Dummy meta $id=more-meta priority=1")
-    assert text(shell, "configure show more") == "primitive more ocf:test:Dummy meta priority=1\n"
-    assert text(shell, "configure show --ids more") == "primitive more ocf:test:Dummy meta $id=more-meta priority=1\n"
+    assert text(shell, "configure show more").startswith("primitive more ocf:test:Dummy meta priority=1 op ")
+    assert "meta $id=more-meta priority=1" in text(shell, "configure show --ids more")
 
 
 def test_sections_are_shown_in_the_order_in_which_they_were_written() -> None:
@@ -101,7 +101,7 @@ def test_update_writes_an_object_anew() -> None:
     shell.run("configure update group apps queue")
     assert text(shell, "configure show apps") == "group apps queue\n"
     shell.run("configure update primitive more ocf:test:Dummy")
-    assert text(shell, "configure show more") == "primitive more ocf:test:Dummy\n"
+    assert text(shell, "configure show more") == "primitive more ocf:test:Dummy op monitor interval=10s timeout=20s\n"
     with pytest.raises(Refused, match="did you mean 'primitive'"):
         shell.run("configure update primitiv web ocf:test:Web")
 

@@ -17,7 +17,7 @@ from hashelld.core.lrm.crash_loops import PROVEN_MS
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.wire.client import Fenced
-from tests.shell.memory import NOON_MS, Shell
+from tests.shell.memory import NOON_MS, WATCHED, Shell
 from tests.shell.status.findings.situations import Scene, after_a_split, fencing_fails, running_twice
 from tests.web.pages.scene import ADMIN, Reader
 
@@ -92,7 +92,7 @@ def test_a_failed_fencing_is_not_hidden_while_the_node_is_unclean() -> None:
 
 
 def test_a_failed_fencing_of_a_node_that_runs_is_critical_until_it_is_acknowledged() -> None:
-    shell, target = Shell(), NodeId("node3")
+    shell, target = Shell(WATCHED), NodeId("node3")
     failed = Fenced(target=target, operation="off", by=NodeId("node1"), device="pdu", ok=False, reason="no answer")
     incidents = (Incident(id="1", kind=FENCING, at_ms=NOON_MS - 9, ended_ms=NOON_MS, node=target, outcome=FAILED),)
     shell.client.incidents = incidents

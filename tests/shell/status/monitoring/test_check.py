@@ -18,7 +18,7 @@ from hashell.status.monitoring.time_limit import time_limit
 from hashell.views.checks.check import render_check
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
-from tests.shell.memory import MemoryClient, Shell
+from tests.shell.memory import WATCHED, MemoryClient, Shell
 from tests.shell.patience import Hasty
 
 
@@ -43,14 +43,14 @@ def first_line(shell: Shell, line: str = "check") -> str:
 
 
 def test_all_is_well() -> None:
-    assert first_line(Shell()) == (
+    assert first_line(Shell(WATCHED)) == (
         "HASHELL OK - 3 of 3 nodes online, every service runs"
         " | nodes_online=3;;;;3 resources_running=3;;;;3 failures=0 quorum_margin=3"
     )
 
 
 def test_a_lost_node_is_a_warning_while_every_service_runs() -> None:
-    shell = Shell()
+    shell = Shell(WATCHED)
     shell.client.lose("node2")
     found = checked(shell)
     assert found.state is CheckState.WARNING
@@ -102,7 +102,7 @@ def test_only_the_last_fencing_of_a_node_counts() -> None:
 
 
 def test_one_resource_one_node_and_ignored_kinds() -> None:
-    shell = Shell()
+    shell = Shell(WATCHED)
     shell.run("resource move web node2")
     shell.client.lose("node3")
     assert checked(shell).state is CheckState.WARNING
@@ -189,7 +189,7 @@ def test_text_of_users_cannot_add_figures() -> None:
     ],
 )
 def test_in_maintenance_nothing_is_claimed_that_the_cluster_cannot_know(line: str, end: str) -> None:
-    shell = Shell()
+    shell = Shell(WATCHED)
     shell.run(line)
     assert checked(shell).state is CheckState.WARNING
     assert checked(shell).summary.endswith(end)
@@ -198,6 +198,6 @@ def test_in_maintenance_nothing_is_claimed_that_the_cluster_cannot_know(line: st
 
 
 def test_the_maintenance_of_an_empty_node_hides_no_service() -> None:
-    shell = Shell()
+    shell = Shell(WATCHED)
     shell.run("node maintenance node3")
     assert checked(shell).summary.endswith("every service runs")

@@ -66,7 +66,7 @@ def test_the_neighbour_of_a_deleted_resource_is_selected():
 
 def test_hundreds_of_resources_scroll_below_the_head_and_above_the_keys():
     desk = Desk(many(300))
-    assert re.search(r"\n  \d+ more services, all running\n", desk.text())
+    assert re.search(r"\n  \d+ more services, all not watched\n", desk.text())
     for keys, name in ((["G"], "r299"), (["up"] * 20, "r279"), (["g"], "node1")):
         shown = desk.press(*keys)
         assert name in desk.marked()
@@ -86,7 +86,7 @@ def test_the_problems_are_those_of_the_status():
 
 @pytest.mark.gate
 def test_many_problems_leave_room_for_the_list():
-    desk = Desk(many(30))
+    desk = Desk(many(30).replace("ocf:test:Dummy", "ocf:test:Dummy op monitor interval=10s"))
     for at in range(12):
         desk.shell.run(f"resource ban r{at:03} node1")
     desk.look()
