@@ -45,6 +45,7 @@ In the daemon and the library that both programs share:
 In the shell:
 
 - Ask what a node lacks for a resource or device: `hashell/planning/lacks.py`
+- Choose the monitors that an agent advises: `hashell/configuration/monitors.py`
 - Judge a systemd unit: `hashell/configuration/units/flaws.py`
 - Ask whether there is a quorum without some nodes: `hashell/planning/readiness/voters.py`
 - Ask whether a node's copy of a disk or database is up to date: `hashell/planning/stale_copies.py`

@@ -183,7 +183,8 @@ class _Checks:
             interval = operation.interval_ms
             written = operation.option("interval") or "0"
             self._check_misspelt(primitive, operation)
-            if operation.name == "monitor" and parse_duration(written) == 0:
+            is_enabled = parse_boolean(operation.option("enabled") or "") is not False
+            if operation.name == "monitor" and parse_duration(written) == 0 and is_enabled:
                 message = f"{primitive.id}: a monitor with interval {written} never runs"
                 hint = "set an interval, for example 10s"
                 self.verifier.warning(primitive, "idle-monitor", message, "monitor", hint)
