@@ -79,6 +79,8 @@ def _of_node(node: NodeId, why: str) -> DeepFinding:
 
 
 def _of_firewall(flaw: PortFlaw) -> DeepFinding:
+    if not flaw.mend:
+        return DeepFinding(kind=DeepKind.FIREWALL, effect=DeepEffect.NOT_CHECKED, text=str(flaw), node=flaw.node)
     text = f"{flaw.node} may not rejoin after it was fenced: {flaw.text}"
     fixes = (Fix(flaw.node, flaw.mend),)
     return DeepFinding(kind=DeepKind.FIREWALL, effect=DeepEffect.UNKNOWN, text=text, node=flaw.node, fixes=fixes)

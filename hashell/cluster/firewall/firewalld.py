@@ -7,13 +7,14 @@ negative priority come before the rules of the zone, the others after them, and 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import PurePosixPath
 from typing import Final
-from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring
+from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
-from hashell.cluster.firewall.rules import Closed, Packet, has_address, has_port, is_interface, may_accept
+from hashell.cluster.firewall.iptables import chains_in
+from hashell.cluster.firewall.rules import Closed, Packet, all_of, any_of, has_address, has_port, is_interface
 from hashelld.model.number import is_number
 
 
@@ -41,7 +42,7 @@ class Firewalld:
         """`bound` has the zones that the settings of the network give to interfaces."""
         self.is_running, self.is_enabled = is_running, is_enabled
         self._bound, self._present = bound, _zones_in(listed)
-        self._direct = files.get("/etc/firewalld/direct.xml", "").splitlines()
+        self._direct = files.get("/etc/firewalld/direct.xml", "")
         self._settings = dict(re.findall(r"^(\w+)=(\S+)", files.get("/etc/firewalld/firewalld.conf", ""), re.MULTILINE))
         self._saved: dict[str, dict[str, Element]] = {"zones": {}, "policies": {}, "services": {}, "ipsets": {}}
         for path in map(PurePosixPath, sorted(files, reverse=True)):  # A file in /etc replaces that in /usr.
@@ -49,22 +50,30 @@ class Firewalld:
                 self._saved[path.parent.name][path.stem] = fromstring(files[str(path)])  # noqa: S314 - root's files
 
     def closed(self, packet: Packet, *, is_permanent: bool) -> Closed | None:
-        """The first rule that fits decides."""
+        """The first rule that fits decides. With nftables, what a direct rule accepts must still pass its zone."""
         zones = self._saved["zones"] if is_permanent else self._present
-        name = self._zone_of(packet, is_permanent=is_permanent)
-        if packet.is_outgoing or name not in zones or may_accept(self._direct, packet.port):
+        name, doubt = self._zone_of(packet, is_permanent=is_permanent)
+        if packet.is_outgoing or name not in zones:
             return None
+        direct = chains_in(_direct_rules(self._direct, packet), packet)
+        is_accepted = direct.accepts("INPUT", "INPUT_direct", f"IN_{name}_allow")
+        if is_accepted is False:
+            return Closed(zone=name, is_denied=True, doubt=direct.doubt)
+        if self._settings.get("FirewallBackend") != "nftables":
+            if is_accepted:
+                return None
+            doubt = doubt or direct.doubt
         policies = [one for one in self._saved["policies"].values() if _applies(one, name)]
         for part in sorted((zones[name], *policies), key=_priority):
             for rule in _rules_of(part):
                 fits, accepts = self._fits(rule, packet), rule.find("accept") is not None
-                if accepts and fits is not False:
-                    return None
                 if fits:
-                    return Closed(zone=name, is_denied=True)
+                    return None if accepts else Closed(zone=name, is_denied=True, doubt=doubt)
+                if accepts and fits is None:
+                    doubt = doubt or _text_of(rule)
             if part.tag == "policy" and part.get("target", "CONTINUE") != "CONTINUE":
-                return None if part.get("target") == "ACCEPT" else Closed(zone=name, is_denied=True)
-        return None if zones[name].get("target") == "ACCEPT" else Closed(zone=name)
+                return None if part.get("target") == "ACCEPT" else Closed(zone=name, is_denied=True, doubt=doubt)
+        return None if zones[name].get("target") == "ACCEPT" else Closed(zone=name, doubt=doubt)
 
     def mend(self, packet: Packet) -> str:
         """Without a reload, which would drop all other rules that are not permanent."""
@@ -80,25 +89,28 @@ class Firewalld:
                 commands.append(f"{program} --zone={closed.zone} {ports}")
         return " && ".join(commands)
 
-    def _zone_of(self, packet: Packet, *, is_permanent: bool) -> str:
-        """Empty if that is not certain. Before 1.0, a setting let a packet go on from one zone to the next."""
+    def _zone_of(self, packet: Packet, *, is_permanent: bool) -> tuple[str, str]:
+        """The zone, and what makes it doubtful. Before 1.0, a setting let a packet go on from one zone to the next."""
         zones = self._saved["zones"] if is_permanent else self._present
+        doubt = ""
         for name in sorted(zones, key=lambda name: (_priority(zones[name], "ingress-priority"), name)):
-            fits = _any(self._has(one, packet.source) for one in zones[name].findall("source"))
-            if fits is not False:
-                return name if fits and self._settings.get("AllowZoneDrifting") != "yes" else ""
+            for source in zones[name].findall("source"):
+                fits = self._has(source, packet.source)
+                if fits:
+                    return name, "AllowZoneDrifting=yes" if self._settings.get("AllowZoneDrifting") == "yes" else doubt
+                if fits is None:
+                    doubt = doubt or _text_of(source)
         if is_permanent and self._bound.get(packet.interface):
-            return self._bound[packet.interface]
+            return self._bound[packet.interface], doubt
         for name, zone in zones.items():
             if any(is_interface(one.get("name", ""), packet.interface) for one in zone.findall("interface")):
-                return name
-        return str(self._settings.get("DefaultZone", "public"))
+                return name, doubt
+        return str(self._settings.get("DefaultZone", "public")), doubt
 
     def _fits(self, rule: Element, packet: Packet) -> bool | None:
         """None if that is not certain."""
         found = [self._meets(one, packet) for one in rule if one.tag not in _NO_CONDITIONS]
-        found.append(rule.get("family") in (None, "ipv6" if ":" in packet.address else "ipv4"))
-        return False if False in found else None if None in found else True
+        return all_of((*found, rule.get("family", packet.family) == packet.family))
 
     def _meets(self, condition: Element, packet: Packet, seen: tuple[str, ...] = ()) -> bool | None:
         match condition.tag:
@@ -108,13 +120,13 @@ class Firewalld:
             case "port":
                 return condition.get("protocol") == packet.protocol and has_port(condition.get("port", ""), packet.port)
             case "protocol":
-                return condition.get("value") in (packet.protocol, {"tcp": "6", "udp": "17"}[packet.protocol])
+                return packet.has_protocol(condition.get("value", ""))
             case "service" | "include":
                 name = condition.get("name") or condition.get("service", "")
                 if name in seen or (service := self._saved["services"].get(name)) is None:
                     return None
                 parts = (one for one in service if one.tag in ("port", "protocol", "include"))
-                return _any(self._meets(one, packet, (*seen, name)) for one in parts)
+                return any_of(self._meets(one, packet, (*seen, name)) for one in parts)
             case _:
                 return False
 
@@ -124,12 +136,24 @@ class Firewalld:
         if not name:
             return has_address(given.get("address", ""), address)
         found = self._saved["ipsets"].get(name)
-        return None if found is None else _any(has_address(one.text or "", address) for one in found.findall("entry"))
+        return None if found is None else any_of(has_address(one.text or "", address) for one in found.findall("entry"))
 
 
-def _any(answers: Iterable[bool | None]) -> bool | None:
-    found = set(answers)
-    return True if True in found else None if None in found else False
+def _direct_rules(text: str, packet: Packet) -> Iterator[str]:
+    """The rules of direct.xml for the packet's IP version, as lines for iptables-restore."""
+    with suppress(ParseError):
+        for one in sorted(fromstring(text).iter(), key=_priority):  # noqa: S314 - root's file
+            if one.get("ipv", packet.family) != packet.family:
+                continue
+            words = " ".join((one.text or "").split())
+            if one.tag == "rule":
+                yield f"-t {one.get('table', 'filter')} -A {one.get('chain', 'INPUT')} {words}"
+            elif one.tag == "passthrough":
+                yield words
+
+
+def _text_of(element: Element) -> str:
+    return " ".join(tostring(element, encoding="unicode").split())
 
 
 def _priority(element: Element, attribute: str = "priority") -> int:

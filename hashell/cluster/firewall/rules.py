@@ -1,4 +1,4 @@
-"""What the readers of firewalld and ufw have in common. Pure."""
+"""What the readers of firewalls have in common. Pure."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ import msgspec
 from hashelld.model.number import is_number
 
 
-_USUAL_RULE: Final = re.compile(r"icmp|-[io] lo\b|ESTABLISHED|ufw6?-user-limit|forward|FORWARD")
-_PORTS: Final = re.compile(r"--(?:dport|destination-port)s? (\S+)")
+_EPHEMERAL_PORT: Final = 49152
+_VERDICTS: Final = {"ACCEPT": True, "DROP": False, "REJECT": False}
 
 
 class Packet(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,6 +26,20 @@ class Packet(msgspec.Struct, frozen=True, kw_only=True):
     interface: str
     is_outgoing: bool = False
 
+    @property
+    def family(self) -> str:
+        """`ipv4` or `ipv6`."""
+        return "ipv6" if ":" in self.address else "ipv4"
+
+    @property
+    def source_port(self) -> int:
+        """A daemon sends its datagrams from the port on which it listens."""
+        return self.port if self.protocol == "udp" else _EPHEMERAL_PORT
+
+    def has_protocol(self, name: str) -> bool:
+        """Is this the name or the number of its protocol?"""
+        return name in (self.protocol, {"tcp": "6", "udp": "17"}[self.protocol])
+
 
 class Closed(msgspec.Struct, frozen=True, kw_only=True):
     """The rules do not let a packet through."""
@@ -33,10 +47,46 @@ class Closed(msgspec.Struct, frozen=True, kw_only=True):
     zone: str = ""
     is_denied: bool = False
     """A rule says so. One more rule that opens the port would then change nothing."""
+    doubt: str = ""
+    """A rule that is not understood, and that may let the packet through after all."""
+
+
+class Rule(msgspec.Struct, frozen=True):
+    """A rule of a chain, as it concerns one packet."""
+
+    text: str
+    fits: bool | None
+    """None if that is not understood."""
+    target: str
+    """ACCEPT, DROP, REJECT, RETURN, or a chain."""
+
+
+class Chains(msgspec.Struct):
+    """The chains of one table, as they concern one packet."""
+
+    rules: dict[str, list[Rule]] = {}
+    doubt: str = ""
+    """The first rule that `accepts` has met which is not understood, and may let the packet through."""
+
+    def accepts(self, *names: str, seen: tuple[str, ...] = ()) -> bool | None:
+        """Whether the first of these chains that decides accepts the packet; None if none decides."""
+        for name in (name for name in names if name not in seen):
+            for rule in (rule for rule in self.rules.get(name, ()) if rule.fits is not False):
+                verdict = _VERDICTS.get(rule.target)
+                if verdict is None:
+                    verdict = self.accepts(rule.target, seen=(*seen, name))
+                if rule.fits is None:
+                    if verdict or rule.target == "RETURN":
+                        self.doubt = self.doubt or rule.text
+                elif verdict is not None:
+                    return verdict
+                elif rule.target == "RETURN":
+                    break
+        return None
 
 
 class Firewall(Protocol):
-    """The rules of one program. Where one of them is not understood and may open the port, nothing counts as closed."""
+    """The rules of one program."""
 
     name: str
     is_running: bool
@@ -81,11 +131,13 @@ def is_interface(pattern: str, interface: str) -> bool:
     return interface.startswith(pattern[:-1]) if pattern.endswith(("+", "*")) else pattern == interface
 
 
-def may_accept(lines: Iterable[str], port: int) -> bool:
-    """Could one of these rules in the words of iptables, which the user has added by hand, open the port?"""
-    accepting = (line for line in lines if "ACCEPT" in line and not line.lstrip().startswith("#"))
-    return any(
-        (ports := _PORTS.search(line)) is None or has_port(ports[1], port) is not False
-        for line in accepting
-        if not _USUAL_RULE.search(line)
-    )
+def any_of(answers: Iterable[bool | None]) -> bool | None:
+    """Like `any`, where None is an answer that is not known."""
+    found = set(answers)
+    return True if True in found else None if None in found else False
+
+
+def all_of(answers: Iterable[bool | None]) -> bool | None:
+    """Like `all`, where None is an answer that is not known."""
+    found = set(answers)
+    return False if False in found else None if None in found else True

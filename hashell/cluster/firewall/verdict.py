@@ -26,7 +26,7 @@ class PortFlaw(msgspec.Struct, frozen=True, kw_only=True):
     node: str
     text: str
     mend: str = ""
-    """What to do on the node; empty for a trial that was not made."""
+    """What to do on the node; empty for a trial that was not made, and for a rule that is not understood."""
 
     def __str__(self) -> str:
         text = f"{self.node}: {self.text}"
@@ -165,7 +165,9 @@ def _closing(
 def _of_present_rules(flow: Flow, protocol: str, sender: FirewallReport, receiver: FirewallReport) -> Iterator[_Found]:
     """They explain what the trial has shown, or stand in for one that was not made."""
     for node, peer, firewall, closed, packet in _closing(flow, protocol, sender, receiver, is_permanent=False):
-        yield _Found(node, f"{firewall.name} blocks {_traffic(packet, closed)}", firewall.mend(packet), peer, protocol)
+        if not closed.doubt:
+            text = f"{firewall.name} blocks {_traffic(packet, closed)}"
+            yield _Found(node, text, firewall.mend(packet), peer, protocol)
 
 
 def _of_blocked(flow: Flow, protocol: str, sender: FirewallReport) -> _Found:
@@ -189,8 +191,12 @@ def _of_permanent_rules(
         rules = f"the permanent rules of {firewall.name}"
         rules = rules if firewall.is_running else f"{firewall.name} does not run, but is enabled, and its rules"
         when = "a reboot" if firewall.is_enabled else "a reload"
-        text = f"{rules} do not open {_traffic(packet, closed)}, so it will be closed after {when}"
-        yield _Found(node, text, firewall.mend(packet), peer, protocol)
+        if closed.doubt:
+            text = f"{rules} open {_traffic(packet, closed)} only if this does, which is not understood: {closed.doubt}"
+            yield _Found(node, text, "", peer, protocol)
+        else:
+            text = f"{rules} do not open {_traffic(packet, closed)}, so it will be closed after {when}"
+            yield _Found(node, text, firewall.mend(packet), peer, protocol)
 
 
 def _traffic(packet: Packet, closed: Closed) -> str:
