@@ -10,7 +10,7 @@ from hashelld.cib.diagnostic import Diagnostic, suggest
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.properties import KNOWN, is_closed, properties
 from hashelld.cib.references import children_of, references_in, sections_of
-from hashelld.cib.verify.addresses import check_address
+from hashelld.cib.verify.addresses import check_address, check_ping_nodes
 from hashelld.cib.verify.administration import (
     check_acl_target,
     check_alert,
@@ -70,6 +70,7 @@ def verify(cib: Cib) -> list[Diagnostic]:
     for found in cib.objects:
         checks.check(found)
     check_holds(checks.verifier, cib)
+    check_ping_nodes(checks.verifier)
     check_ids(checks.verifier)
     check_fencing(checks.verifier)
     check_order_loops(checks.verifier)

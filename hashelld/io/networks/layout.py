@@ -18,7 +18,7 @@ from hashelld.model.addresses.floating import Identity
 
 
 _PER_RANK: Final = 4
-"""So many witnesses of one rank are asked."""
+"""So many witnesses of one rank are asked; but all that `ping-nodes` names."""
 _CARRIER_ON_DEMAND: Final = ("bridge", "tun")
 """The drivers whose interfaces may have no carrier until a guest or a program starts, as on any standby."""
 
@@ -85,20 +85,23 @@ class Layout(Snapshot):
         former = (ip_address(address) for address in known if link.flaw or address in reached)
         outside = self.ways(link, [*former, *widest]) + self.ways(link, map(ip_address, of_cluster), are_near=False)
         return segment._replace(
-            ping_nodes=tuple(way._replace(is_named=True) for way in self.ways(link, named, are_near=False)),
+            ping_nodes=tuple(way._replace(is_named=True) for way in self._all_ways(link, named, are_near=False)),
             gateways=tuple(dict.fromkeys(outside)),
             peers=() if segment.has_all_links else self.ways(link, filter(None, near)),
         )
 
     def ways(self, link: Link, hosts: Iterable[Ip], *, are_near: bool = True) -> tuple[Way, ...]:
         """How the first of these hosts are asked. `are_near`: they are known to be on the interface's wire."""
+        return self._all_ways(link, hosts, are_near=are_near)[:_PER_RANK]
+
+    def _all_ways(self, link: Link, hosts: Iterable[Ip], *, are_near: bool) -> tuple[Way, ...]:
         own = [one.ip for one in self._own if one.index == link.index]
         found = []
         for ip in dict.fromkeys(hosts):
             has_ping = any(one.version == ip.version and (ip.is_link_local or not one.is_link_local) for one in own)
             if ip not in self._no_witnesses:
                 found.append(Way(str(ip), has_ping, are_near or not has_ping or self._is_near(link, ip)))
-        return tuple(found[:_PER_RANK])
+        return tuple(found)
 
     def source_for(self, index: int, host: IPv4Address) -> IPv4Address | None:
         """The node's own address on this interface that is in the network of a host."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ipaddress import ip_address
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 
 
 def is_address(text: str) -> bool:
@@ -20,6 +20,14 @@ def is_host(word: str) -> bool:
         return False
     ip = ip_address(word)
     return not (ip.is_unspecified or ip.is_multicast or ip.is_loopback or ip.is_reserved)
+
+
+def ends_of_network(ip: IPv4Address | IPv6Address, prefix: int) -> tuple[IPv4Address, ...]:
+    """The first address and the broadcast address of its network. With IPv6, /31 and /32, hosts may have both."""
+    if ip.version == 6 or prefix > 30:
+        return ()
+    network = IPv4Network((ip, prefix), strict=False)
+    return network.network_address, network.broadcast_address
 
 
 def without_domain(host: str) -> str:

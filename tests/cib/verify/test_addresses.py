@@ -89,3 +89,24 @@ def test_each_parameter_of_ipaddr2_is_offered_or_refused():
     for name in set(OF_IPADDR2.split()) - offered:
         (found,) = refusals(f"{VIP} params ip=10.0.0.9 {name}=1")
         assert f"what {name} asks for: use ocf:heartbeat:IPaddr2" in found
+
+
+@pytest.mark.parametrize(
+    ("host", "what"),
+    [
+        ("10.0.0.9", "the floating address of 'vip'"),
+        ("10.0.1.9", "the floating address of 'old'"),
+        ("fd00:0::9", "the floating address of 'six'"),
+        ("10.0.0.255", "the address of a whole network"),
+        ("10.0.0.0", "the address of a whole network"),
+        *((host, "") for host in ("10.0.0.254", "10.0.1.8", "10.0.1.255", "fd00::")),
+    ],
+)
+def test_a_ping_node_that_can_witness_nothing_is_objected_to(host: str, what: str):
+    cib, _ = read_cib(f"""
+        {VIP} params ip=10.0.0.9 cidr_netmask=24 meta ping-nodes="10.0.0.1 {host}"
+        primitive old ocf:heartbeat:IPaddr2 params ip=10.0.1.9 cidr_netmask=31
+        primitive six ocf:heartbeat:IPv6addr params ipv6addr=fd00::9 cidr_netmask=64""")
+    found = [(one.is_objection, one.message) for one in verify(cib) if one.code == "bad-address"]
+    expected = [(True, f"vip: ping-nodes has '{host}', which is {what} and is never asked")]
+    assert found == (expected if what else [])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
@@ -107,6 +108,14 @@ def test_heartbeats_through_the_interface_keep_the_address_until_the_port_is_mut
         assert f"eth1 does not reach {GATEWAY}, but exchanges heartbeats with a node that does" in lab.say("check")
         lab.network.mute("node1")
         lab.await_served_by("node2")
+
+
+def test_all_ping_nodes_are_asked(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        ip(lab.network.gateway, f"address add {FAR}/32 dev lo")
+        absent = [str(ip_address(FAR) + step) for step in range(1, 6)]
+        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", ",".join((*absent, FAR))).ok()
+        wait_until(lambda: all(FAR in reached for reached in lab.reached()), LIMIT_S, "all reach the last host", 0.2)
 
 
 def test_a_filter_that_follows_the_address_moves_it_only_once(tmp_path: Path) -> None:
