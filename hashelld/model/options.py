@@ -111,6 +111,10 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "nothing starts before every node has joined or is known to be off",
         "for a node that is off, run node fence NODE --confirm",
     ),
+    _ignored(
+        _boolean("fence-remote-without-quorum", "false", "Let a partition without quorum fence its remote nodes."),
+        "a remote node that reaches no DC applies no-quorum-policy itself",
+    ),
     _boolean("concurrent-fencing", "true", "Fence several nodes at the same time."),
     _duration(
         "priority-fencing-delay",

@@ -61,7 +61,8 @@ def warnings_of(place: str, setting: str) -> list[str]:
 @pytest.mark.parametrize(("place", "option"), IGNORED)
 def test_verify_warns_of_what_is_ignored_but_not_of_its_default(place: str, option: Option) -> None:
     assert option.ignored is not None
-    value = next(iter(option.ignored.values), "false" if option.kind is OptionKind.BOOLEAN else "77")
+    opposite = "true" if option.default == "false" else "false"
+    value = next(iter(option.ignored.values), opposite if option.kind is OptionKind.BOOLEAN else "77")
     (warning,) = warnings_of(place, f"{option.name}={value}")
     assert f"hashelld does not carry out {option.name}={value}: {option.ignored.why}" in warning
     assert warnings_of(place, f"{option.name}={option.default or '#default'}") == []
