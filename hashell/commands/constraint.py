@@ -148,12 +148,14 @@ def constraint_delete(session: Session, constraint: ConstraintRef, *more: Constr
 
 
 def _shown_or_changed(session: Session, name: str, kind: type, words: tuple[str, ...]) -> Outcome:
-    """`location show resources web` of pcs lists only those of web."""
+    """`location show resources web` of pcs lists only those of web, and `show nodes node1` those that name node1."""
     from hashell.compat.pcs.in_levels import SHOWING, change
     from hashell.configuration.constraint_words import constraint_table
 
     if words and words[0] not in SHOWING:
         return change(session, (LEVEL, name, *words))
     cib = session.cib()
+    if kind is Location and words[1:2] == ("nodes",):
+        return constraint_table(cib, session.view().now_ms, kind=kind, nodes=words[2:])
     resources = [resource_of(cib, word).id for word in words[1:] if word != "resources"]
     return constraint_table(cib, session.view().now_ms, resources, kind)

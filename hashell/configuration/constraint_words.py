@@ -37,15 +37,20 @@ _ACTIONS: Final = {
 _ON_LOSS: Final = {"fence": "its node is fenced", "freeze": "it stays as it is", "demote": "it is demoted"}
 
 
-def constraint_table(cib: Cib, now_ms: int, resources: Sequence[str] = (), kind: type | None = None) -> Table:
-    """All constraints, or those that concern some resources, or those of one kind."""
+def constraint_table(
+    cib: Cib, now_ms: int, resources: Sequence[str] = (), kind: type | None = None, nodes: Sequence[str] = ()
+) -> Table:
+    """All constraints, or those that concern some resources, or those of one kind, or the locations on some nodes."""
     concerned = {row[0] for name in resources for row in constraint_rows(cib, name, now_ms)}
     found = [one for one in cib.constraints if kind in (None, type(one)) and (not resources or one.id in concerned)]
+    if nodes:
+        found = [one for one in found if isinstance(one, Location) and one.node in nodes]
     rows = tuple(
         (one.id, KINDS[type(one)], _strength(one), meaning_of(cib, one) + timeliness(one, now_ms)) for one in found
     )
     which = f"{KINDS[kind]} constraints" if kind else "constraints"
-    note = f"No {which} concern {listed(resources)}." if resources else f"There are no {which}. See: help constraint"
+    named = resources or nodes
+    note = f"No {which} concern {listed(named)}." if named else f"There are no {which}. See: help constraint"
     return Table(
         columns=("id", "kind", "strength", "what"),
         headings=("constraint", "meaning"),

@@ -142,6 +142,9 @@ def test_wrong_words_get_the_usage_without_the_name_of_pcs():
         ),
         *((line, "o") for line in ("constraint order", "constraint order show", "constraint ref db")),
         ("constraint location show resources web", "web-prefers-node1"),
+        ("constraint location config nodes", "web-prefers-node1"),
+        ("constraint location config nodes node2 node1", "web-prefers-node1"),
+        ("constraint location show nodes node2", ""),
         ("constraint colocation", ""),
     ],
 )
