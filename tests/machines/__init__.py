@@ -9,12 +9,13 @@ It needs root, an otherwise idle x86-64 computer, the repository's history, and 
 
 - `guide`: hashell-guide(7) is typed as printed, on two fresh machines.
 - `pair`: Two nodes with IPMI and a shared disk reboot, shut down, lose their power, are paused, and get wrong clocks.
-  The standby also boots with that disk in its fstab.
+  The standby also mounts that disk in its rc.local.
 - `watchdog`: On three nodes that only watchdogs fence, the daemon is frozen, killed and stopped, the kernel crashes,
   and memory runs out. At last they get IPMI devices, and one loses its power together with its device.
 - `sbd`: Two nodes fence each other by poison pills. Then the package is removed.
 - `drbd`: DRBD is set up as hashell-drbd(7) prints it, and loses power and links.
-- `postgresql`: An enabled unit starts the former primary of PostgreSQL on its held node.
+- `postgresql`: rc.local starts the former primary of PostgreSQL on its held node.
+- `guard`: A fenced standby boots with nginx and two layouts of PostgreSQL enabled, and the shared disk in its fstab.
 - `update`, `rolling-update`: The package of the last release is updated while it serves, in both ways of the manual.
 
 A client writes rows through the floating address all the time, and the service reports on a serial port when it runs.

@@ -10,7 +10,6 @@ from tests.machines.stories.setting import Setting
 from tests.machines.stories.steps import (
     DEADTIME_S,
     SHARED,
-    assert_enabled,
     configure,
     create_cluster,
     ipmi,
@@ -21,6 +20,7 @@ from tests.machines.stories.steps import (
     start_service,
     wait_until_said,
     wait_until_whole,
+    write_rc_local,
 )
 from tests.machines.timeline import Power
 
@@ -121,20 +121,19 @@ def copies_of_an_address(lab: Lab) -> None:
     lab.assert_undisturbed()
 
 
-def disk_in_fstab(lab: Lab) -> None:
-    """The standby has the shared disk in its fstab, and reboots despite the warning. The second mount is reported.
+def mounted_by_rc_local(lab: Lab) -> None:
+    """The standby reboots, and its rc.local mounts the shared disk. The second mount is reported.
 
     It is read-only, and skips the journal: a second writer would destroy the rows by which the stories are judged.
     """
     server = lab.served()
     standby = lab.other_than(server)
-    standby.run(f"echo '{SHARED} /srv/data ext4 ro,noload 0 0' >>/etc/fstab")
-    assert_enabled(server, "fstab", standby)
+    write_rc_local(standby, f"mount --mkdir -o ro,noload {SHARED} /srv/data")
     standby.begin("reboot")
     lab.wait_for(standby, Power.RESET)
     wait_until_said(server, "hashell history splits", "data was found running on node1 and node2")
     wait_until_said(server, "hashell status", "at the same time for an unknown time")
-    standby.run("sed -i '$d' /etc/fstab; systemctl daemon-reload")
+    standby.run("rm /etc/rc.local")
     wait_until_whole(lab).run("hashell acknowledge double")
     assert not lab.other_than(lab.served()).ask("findmnt /srv/data").out
     lab.assert_power((standby, Power.RESET))
@@ -162,6 +161,6 @@ SETTING = Setting(
     prepare,
     (
         *(reboot, shutdown, shutdown_together, power_cut, rolling_reboot),
-        *(short_pauses, long_pause, resumed_when_lost, copies_of_an_address, disk_in_fstab, stepped_clocks),
+        *(short_pauses, long_pause, resumed_when_lost, copies_of_an_address, mounted_by_rc_local, stepped_clocks),
     ),
 )

@@ -1,4 +1,4 @@
-"""Two nodes with PostgreSQL as its own RPMs lay it out: one unit, and the configuration in the data directory."""
+"""Two nodes with PostgreSQL as its own RPMs lay it out: the configuration is in the data directory."""
 
 from __future__ import annotations
 
@@ -13,26 +13,12 @@ from tests.machines.timeline import Power
 
 PROGRAMS = "/usr/lib/postgresql/15/bin"
 HOME = "/var/lib/pgsql/15"
-UNIT = "postgresql-15.service"
+PG_CTL = f"runuser -u postgres -- {PROGRAMS}/pg_ctl -D {HOME}/data"
 INSTALL = f"""
 install -d -o postgres -g postgres {HOME}; cd /
 runuser -u postgres -- {PROGRAMS}/initdb --no-sync --locale=C --auth=trust {HOME}/data
 printf '%s\\n' "listen_addresses = '*'" 'logging_collector = on' 'wal_keep_size = 64MB' >>{HOME}/data/postgresql.conf
 echo 'host replication postgres 10.0.0.0/24 trust' >>{HOME}/data/pg_hba.conf
-cat >/etc/systemd/system/{UNIT} <<'END'
-[Unit]
-After=network-online.target
-[Service]
-Type=notify
-User=postgres
-Environment=PGDATA={HOME}/data/
-ExecStart={PROGRAMS}/postgres -D ${{PGDATA}}
-KillMode=mixed
-KillSignal=SIGINT
-TimeoutSec=0
-[Install]
-WantedBy=multi-user.target
-END
 sync"""
 RECIPE = f"""
 hashell script run postgresql-pgsql ip=10.0.0.100 primary=node1 version=15 monitor=10s standby-monitor=11s \\
@@ -51,18 +37,18 @@ def prepare(lab: Lab) -> None:
     wait_until(lambda: lab.machines[0].ask("hashell cluster readiness").code == 0, LIMIT_S, "node2 can take over", 5.0)
 
 
-def enabled_unit(lab: Lab) -> None:
-    """The unit is enabled, and the warning is ignored. After a power cut, the second primary is found and stopped."""
+def started_by_rc_local(lab: Lab) -> None:
+    """rc.local starts the server, despite the warning. After a power cut, the second primary is found and stopped."""
     old, new = lab.machines
-    old.run(f"systemctl enable {UNIT}; sync")
-    steps.assert_enabled(new, UNIT, old)
+    steps.write_rc_local(old, f"{PG_CTL} start")
+    steps.assert_enabled(new, "rc.local", old)
     old.switch_off()
     wait_until(lambda: _is_primary(new), LIMIT_S, f"{new.name} is promoted", 2.0)
     server = new.run(SERVER)
     old.switch_on()
     old.wait_for_boot()
     steps.wait_until_said(new, "hashell history splits", f"for an unknown time; the cluster stopped it on {old.name}")
-    steps.wait_until_said(old, f"systemctl is-active {UNIT}", "inactive")
+    steps.wait_until_said(old, f"cd /; {PG_CTL} status", "no server running")
     shown = new.run("hashell status")
     assert all(label in shown for label in ("DOUBLE", "HELD")), shown
     assert (_is_primary(old), _is_primary(new), new.run(SERVER)) == (False, True, server)
@@ -73,4 +59,4 @@ def _is_primary(machine: Machine) -> bool:
     return machine.ask(IS_PRIMARY).out.strip() == "t"
 
 
-SETTING = Setting("postgresql", Kind.DATABASE, 2, prepare, (enabled_unit,))
+SETTING = Setting("postgresql", Kind.DATABASE, 2, prepare, (started_by_rc_local,))

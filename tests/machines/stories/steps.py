@@ -89,6 +89,11 @@ def wait_until_said(machine: Machine, command: str, text: str) -> None:
     machine.attempt(command)
 
 
+def write_rc_local(machine: Machine, command: str) -> None:
+    """Have each boot run a command, which no guard of a unit can prevent."""
+    machine.run(f"printf '#!/bin/sh\\n%s\\n' '{command}' >/etc/rc.local; chmod 755 /etc/rc.local; sync")
+
+
 def assert_enabled(asked: Machine, starter: str, machine: Machine) -> None:
     """The deep check says at once that a boot of the machine would start a resource, and `check` warns of it."""
     deep = asked.attempt("hashell cluster readiness --deep")

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from tests.machines.stories import drbd, guide, packages, pair, postgresql, sbd, watchdog
+from tests.machines.stories import drbd, guard, guide, packages, pair, postgresql, sbd, watchdog
 from tests.machines.stories.setting import Setting, Story, name_of
 
 
 SETTINGS = (
     *(guide.SETTING, pair.SETTING, watchdog.SETTING, sbd.SETTING, drbd.SETTING, postgresql.SETTING),
-    *(packages.UPDATE, packages.ROLLING),
+    *(guard.SETTING, packages.UPDATE, packages.ROLLING),
 )
 
 
