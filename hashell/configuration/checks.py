@@ -38,7 +38,7 @@ from hashelld.model.resource import Agent, Clone, Primitive, Template
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
 from hashelld.model.unplannable import Unplannable
-from hashelld.takeover.coverage import coverage_warnings
+from hashelld.takeover.coverage import Coverage, coverage_warnings
 from hashelld.takeover.devices import configured_devices
 
 
@@ -154,7 +154,7 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     agents = _agent_diagnostics(session, after, _concerned(after, changed), _clones(after) & changed)
     both = (*found, *agents, *(d for d in _secret_diagnostics(session, after) if d.object in changed))
     both += (*_demo_diagnostics(session, before, after), *_unit_diagnostics(session, after, before))
-    both += _new_risks(session, before, after)
+    both += (*_new_risks(session, before, after), *_new_shared_machines(before, after, changed))
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
@@ -162,15 +162,27 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     )
 
 
-def _risks(session: Session, before: Cib, after: Cib) -> list[Diagnostic]:
+def _risks(session: Session, before: Cib, after: Cib, *, is_tool: bool = False) -> list[Diagnostic]:
     """The risky settings. A CIB file is Pacemaker's if a DC has written its version into it."""
     software = session.client.software.lower()
     is_pacemaker = software == PACEMAKER if software else bool(properties(after).dc_version)
-    return risks(before, after, is_pacemaker=is_pacemaker)
+    return risks(before, after, is_pacemaker=is_pacemaker, is_tool=is_tool or session.options.is_crm)
 
 
-def _new_risks(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:
-    return tuple(one for one in _risks(session, before, after) if one.is_objection)
+def _new_risks(session: Session, before: Cib, after: Cib, *, is_tool: bool = False) -> tuple[Diagnostic, ...]:
+    return tuple(one for one in _risks(session, before, after, is_tool=is_tool) if one.is_objection)
+
+
+def _new_shared_machines(before: Cib, after: Cib, changed: set[str]) -> list[Diagnostic]:
+    """An objection if a changed device makes nodes share a machine. Fencing would then succeed on the wrong one."""
+    if not any(is_device(after, after.find(name)) for name in changed):
+        return []
+    known = [set(one.nodes) for one in Coverage(before).shared]
+    return [
+        Diagnostic(Severity.OBJECTION, "risky-setting", one.text, hint=one.advice, object=one.devices[-1])
+        for one in Coverage(after).shared
+        if not one.is_asked and not changed.isdisjoint(one.devices) and not any(map(set(one.nodes).issubset, known))
+    ]
 
 
 def _verified(cib: Cib) -> Sequence[Diagnostic]:
@@ -211,7 +223,7 @@ def check_supported(session: Session, before: Cib, after: Cib, *, is_forced: boo
     """
     if not session.client.software:
         return ()
-    new = list(_new_risks(session, before, after))
+    new = list(_new_risks(session, before, after, is_tool=True))
     if session.client.software == HASHELLD:
         known = unsupported_diagnostics(before)
         new += (one for one in unsupported_diagnostics(after) if one not in known)

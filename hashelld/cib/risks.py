@@ -16,8 +16,10 @@ from hashelld.cib.diagnostic import Diagnostic, Severity
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import OPTION, lacks_hold
 from hashelld.cib.resources import effective_agent
+from hashelld.cib.second_copies import second_owner, uncut_address, unfenced_data
 from hashelld.cib.unsupported import possible_values
 from hashelld.model.agents.databases import POSTGRESQL
+from hashelld.model.agents.units import UNIT_CLASSES
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import Primitive
 
@@ -40,6 +42,9 @@ class Risk(msgspec.Struct, frozen=True):
     advice: str
     is_for_pacemaker: bool = True
     """False if Pacemaker ignores what the advice asks for."""
+    is_for_tools: bool = True
+    """False if scripts for pcs, crmsh and Pacemaker's tools usually pass through this state."""
+    classes: tuple[str, ...] = ("ocf", "stonith")
 
 
 def _has(name: str, wanted: str) -> Finder:
@@ -120,16 +125,33 @@ RISKS: Final = (
         "the container can start without the cluster, as when a crashed node boots, and run twice",
         "leave --restart out: the cluster restarts the container",
     ),
+    Risk(
+        ("*",),
+        unfenced_data,
+        "two nodes that lose contact may both write its data",
+        "configure a fencing device, and stonith-enabled=true: see man hashell-fencing",
+        is_for_tools=False,
+        classes=("ocf",),
+    ),
+    Risk(("*",), second_owner, "it can be active on two nodes", "keep only one", classes=("ocf", *UNIT_CLASSES)),
+    Risk(
+        ("*",),
+        uncut_address,
+        "the address stays active on a lost node while another one takes it over",
+        "set fencing-device only on the resources that use the storage, and not on their group",
+        classes=("ocf",),
+    ),
+    Risk(("exportfs",), _has("options", "*async*"), "a failover loses acknowledged writes", "use sync"),
 )
 
 
-def risks(before: Cib, after: Cib, *, is_pacemaker: bool) -> list[Diagnostic]:
+def risks(before: Cib, after: Cib, *, is_pacemaker: bool, is_tool: bool = False) -> list[Diagnostic]:
     """An objection for each risky setting that `after` brings in, and a warning for each that `before` has, too.
 
-    A setting stays known if its resource only gets another id.
+    A setting stays known if its resource only gets another id. `is_tool`: another cluster's program makes the change.
     """
     found = list(_found(after, is_pacemaker=is_pacemaker))
-    known = list(_found(before, is_pacemaker=is_pacemaker)) if found else []
+    known = set(_found(before, is_pacemaker=is_pacemaker)) if found else set()
     renamed = Counter((row, setting) for name, row, setting in known if after.find(name) is None)
     diagnostics = []
     for name, row, setting in found:
@@ -137,7 +159,8 @@ def risks(before: Cib, after: Cib, *, is_pacemaker: bool) -> list[Diagnostic]:
         if before.find(name) is None and renamed[row, setting]:
             renamed[row, setting] -= 1
             is_known = True
-        severity = Severity.WARNING if is_known else Severity.OBJECTION
+        is_accepted = is_known or (is_tool and not row.is_for_tools)
+        severity = Severity.WARNING if is_accepted else Severity.OBJECTION
         message = f"{name}: {setting}, {row.harm}"
         diagnostics.append(Diagnostic(severity, "risky-setting", message, hint=row.advice, object=name))
     return diagnostics
@@ -148,8 +171,8 @@ def _found(cib: Cib, *, is_pacemaker: bool) -> Iterator[tuple[str, Risk, str]]:
     rows = [row for row in RISKS if row.is_for_pacemaker or not is_pacemaker]
     for one in cib.resources:
         agent = effective_agent(cib, one)
-        if not isinstance(one, Primitive) or agent is None or agent.standard not in ("ocf", "stonith"):
+        if not isinstance(one, Primitive) or agent is None:
             continue
         for row in rows:
-            if any(fnmatchcase(agent.type, wanted) for wanted in row.agents):
+            if agent.standard in row.classes and any(fnmatchcase(agent.type, wanted) for wanted in row.agents):
                 yield from ((one.id, row, setting) for setting in dict.fromkeys(row.find(cib, one)))

@@ -173,7 +173,7 @@ class AgentCommands:
         if edits is None:
             return _told(no_owner(ask.words[0], wish.slot))
         if edits and not ask.resource and not wish.is_exact:
-            found = risks(self._cib, apply(self._cib, edits), is_pacemaker=False)
+            found = risks(self._cib, apply(self._cib, edits), is_pacemaker=False, is_tool=True)
             if new := next((one for one in found if one.is_objection), None):
                 text = f"{new.message}: {new.hint}. To change it anyway, use hashell's own command with --force."
                 return AgentTold(ERROR, err=f"{ask.words[0]}: {text}\n")

@@ -48,6 +48,9 @@ RISKY = {
     f"{BOX} run_opts=--restart=always": "--restart=always",
     f'{BOX} run_opts="-p 80:80 --restart  unless-stopped -v /a:/a"': "--restart=unless-stopped",
     "primitive it ocf:heartbeat:podman params run_opts=\"--restart='on-failure:3'\"": "--restart=on-failure:3",
+    "node a\nnode b\nproperty stonith-enabled=false\nprimitive it ocf:heartbeat:VirtualDomain": "stonith-enabled=true",
+    "primitive san stonith:fence_scsi\nprimitive it IPaddr2 params ip=192.0.2.9 meta fencing-device=san": "storage",
+    "primitive it ocf:heartbeat:exportfs params options=rw,async": "use sync",
 }
 HARMLESS = (
     f"{DB} hold-lost-primary=true",
@@ -91,7 +94,8 @@ def test_it_is_named_when_it_is_new_but_not_under_a_new_id(text: str) -> None:
 
 
 def test_every_row_has_an_example() -> None:
-    found = " ".join(one for text in RISKY for one in objections(Cib(), text))
+    twice = "primitive a systemd:app\nprimitive b systemd:app"
+    found = " ".join(one for text in (*RISKY, twice) for one in objections(Cib(), text))
     assert not [row.harm for row in RISKS if row.harm not in found]
 
 

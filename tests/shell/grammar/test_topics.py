@@ -75,7 +75,7 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
 def test_the_examples_fit_the_real_agents():
     lines = (line for topic in TOPICS for _sentence, *lines in topic.steps for line in lines)
     for line in (line for line in lines if " ocf:heartbeat:" in line):
-        session = Session(MemoryClient(LIKE_THE_DEMO))
+        session = Session(MemoryClient(LIKE_THE_DEMO.replace("stonith-enabled=false", "stonith-enabled=true")))
         assert not getattr(run_line(session, line).outcome, "warnings", ()), line
 
 
