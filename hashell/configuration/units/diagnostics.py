@@ -1,4 +1,4 @@
-"""The warnings about units when a configuration is changed or verified. They go by the units of this machine."""
+"""The diagnostics of units when a configuration is changed or verified. They go by the units of this machine."""
 
 from __future__ import annotations
 
@@ -28,6 +28,7 @@ def of_change(session: Session, before: Cib, after: Cib) -> list[Diagnostic]:
     """The flaws that a change brings in: with a new unit, or because it takes a remedy away.
 
     Resources are often added one by one and then grouped, so it does not count yet that they may run apart.
+    A harmful flaw is an objection, but only for a new unit.
     """
     old, new = UnitResources(before), UnitResources(after)
     formers = {old.unit_of(name): name for name in old.agents}
@@ -44,7 +45,7 @@ def of_change(session: Session, before: Cib, after: Cib) -> list[Diagnostic]:
     for name, former in concerned.items():
         known = {one.text for one in flaws_of(former, old, facts)} if former else set()
         flaws = (one for one in flaws_of(name, new, facts) if one.kind is not FlawKind.APART)
-        found += [_warning(name, one) for one in flaws if one.text not in known]
+        found += [_diagnostic(name, one, is_new=former is None) for one in flaws if one.text not in known]
     return found
 
 
@@ -54,7 +55,7 @@ def of_all(session: Session, cib: Cib) -> list[Diagnostic]:
     facts = _read(session, resources, resources.agents)
     if facts is None:
         return [_NO_ANSWER]
-    return [_warning(name, one) for name in resources.agents for one in flaws_of(name, resources, facts)]
+    return [_diagnostic(name, one) for name in resources.agents for one in flaws_of(name, resources, facts)]
 
 
 def _excuses(resources: UnitResources, name: str) -> set[str]:
@@ -74,5 +75,6 @@ def _read(session: Session, resources: UnitResources, names: Collection[str]) ->
     return agents.unit_facts(map(resources.unit_of, names), LOOK_S)
 
 
-def _warning(resource: str, flaw: UnitFlaw) -> Diagnostic:
-    return Diagnostic(Severity.WARNING, flaw.kind.value, f"{resource}: {flaw.text}", hint=flaw.advice, object=resource)
+def _diagnostic(resource: str, flaw: UnitFlaw, *, is_new: bool = False) -> Diagnostic:
+    severity = Severity.OBJECTION if is_new and flaw.is_harmful else Severity.WARNING
+    return Diagnostic(severity, flaw.kind.value, f"{resource}: {flaw.text}", hint=flaw.advice, object=resource)

@@ -36,6 +36,8 @@ class UnitFlaw(msgspec.Struct, frozen=True):
     kind: FlawKind
     text: str
     advice: str
+    is_harmful: bool = False
+    """The harm is certain: a disk stays mounted, a job is repeated, or the server is not watched."""
 
 
 def flaws_of(resource: str, resources: UnitResources, facts: Iterable[UnitFacts]) -> list[UnitFlaw]:
@@ -88,7 +90,8 @@ class _Family:
         if any(root in one.triggers for one in left):
             text += f", and can start {root} there again"
         group = f"put {_agents(names)} before {self._resource} in a group"
-        yield UnitFlaw(FlawKind.LEFT_BEHIND, text, f"{group}, or give {it} PartOf={root}")
+        has_mount = any(one.kind == "mount" for one in left)
+        yield UnitFlaw(FlawKind.LEFT_BEHIND, text, f"{group}, or give {it} PartOf={root}", is_harmful=has_mount)
 
     def apart(self) -> Iterator[UnitFlaw]:
         """Relatives that are resources, but may be on another node. systemd then starts a second copy."""
@@ -103,7 +106,7 @@ class _Family:
             if one.catches_up:
                 text = f"{one.name} has Persistent=true, so after a move it repeats a job that another node has run"
                 advice = f"set Persistent=false under [Timer] on all nodes: systemctl edit {quote(one.name)}"
-                yield UnitFlaw(FlawKind.REPEATS, text, advice)
+                yield UnitFlaw(FlawKind.REPEATS, text, advice, is_harmful=True)
 
     def unwatched(self) -> Iterator[UnitFlaw]:
         """The monitor only asks whether the unit is active."""
@@ -117,7 +120,7 @@ class _Family:
             if names := [one.name for one in pulled if one.kind == "service" and _has_effect(one)]:
                 text = f"{root.name} stays active if {listed(names, 'or')} dies, so the cluster would not notice"
                 instead = _agents(names) if len(names) == 1 else f"a group of {_agents(names)}"
-                yield UnitFlaw(FlawKind.UNWATCHED, text, f"use {instead} instead, {url}")
+                yield UnitFlaw(FlawKind.UNWATCHED, text, f"use {instead} instead, {url}", is_harmful=True)
         elif root.kind == "target" or root.does_nothing:
             text = f"{root.name} has no process to watch, so the cluster would not notice if a server dies"
             yield UnitFlaw(FlawKind.UNWATCHED, text, f"use the unit of the server itself instead, {url}")

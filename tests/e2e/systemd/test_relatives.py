@@ -101,7 +101,8 @@ def drop_in(lab: HashelldLab, unit: str, text: str) -> None:
 def add(lab: HashelldLab, unit: str, more: str = "") -> str:
     """Start the resource `app` on node1. Returns the warnings."""
     text = f"primitive app 'systemd:{unit}' op monitor interval=2s meta migration-threshold=1\n{more}\n"
-    ran = lab.shell("node1", "configure", "load", "update", "-", text=f"{text}location home app 100: node1\n").ok()
+    text += "location home app 100: node1\n"
+    ran = lab.shell("node1", "--force", "configure", "load", "update", "-", text=text).ok()
     print(ran.out, ran.err)
     await_on(lab, "node1", unit)
     return ran.err
@@ -232,5 +233,5 @@ def test_only_a_persistent_timer_repeats_its_job(lab: HashelldLab, is_cured: boo
     ],
 )
 def test_of_debians_servers_only_the_umbrella_gets_a_warning(pair: HashelldLab, unit: str):
-    ran = pair.shell("node1", "configure", "primitive", "app", f"systemd:{unit}", "--dry-run").ok()
+    ran = pair.shell("node1", "configure", "primitive", "app", f"systemd:{unit}", "--dry-run", "--force").ok()
     assert kinds(ran.out + ran.err) == (["unwatched"] if unit == "postgresql" else [])

@@ -14,6 +14,7 @@ from hashell.cluster.deep_check.messages import NodeReport
 from hashell.cluster.deep_check.verdict import judge
 from hashell.configuration.units.flaws import flaws_of
 from hashell.configuration.units.resources import UnitResources
+from hashell.errors import Refused
 from hashell.outcomes.deep_check import DeepEffect
 from hashell.run import run_line
 from hashell.session.session import Session
@@ -63,6 +64,13 @@ class Machine:
 
     def warned(self, line: str) -> list[str]:
         return [one for one in getattr(run_line(self._session, line).outcome, "warnings", ()) if "[unit-" in one]
+
+    def refusal(self, line: str) -> str:
+        try:
+            run_line(self._session, line)
+        except Refused as refused:
+            return str(refused)
+        return ""
 
     def asked(self) -> list[str]:
         return self._log.read_text().split()
@@ -151,7 +159,8 @@ def test_a_unit_is_judged(case: str, tmp_path):
     units, text, expected = CASES[case]
     (tmp_path / "a.crm").write_text(text)
     shell = Machine(tmp_path, units)
-    assert kinds(shell.warned(f"configure load update {tmp_path}/a.crm --force")) == expected.replace("apart", "")
+    told = kinds(shell.warned(f"configure load update {tmp_path}/a.crm --force"))
+    assert sorted(told.split()) == expected.replace("apart", "").split()
     resources, facts = UnitResources(shell.client.cib), tuple(units_in(shown(units)))
     assert " ".join(one.kind.value.removeprefix("unit-") for one in flaws_of("app", resources, facts)) == expected
 
@@ -172,6 +181,34 @@ def test_every_way_to_add_a_unit_warns_once(line: str, tmp_path):
     (warning,) = shell.warned(line.replace("FILE", f"{tmp_path}/a.crm") + " --force")
     assert "app.service also starts srv.mount, which stays active on the old node after a move" in warning
     assert "put systemd:srv.mount before app" in warning
+
+
+@pytest.mark.parametrize(
+    ("case", "refused"),
+    [
+        ("a socket", ""),
+        ("a oneshot", ""),
+        ("an empty umbrella", ""),
+        ("a member", ""),
+        ("a mount", "left-behind"),
+        ("an umbrella", "unwatched"),
+        ("a persistent timer", "repeats"),
+    ],
+)
+def test_a_new_unit_is_refused_if_its_harm_is_certain(case: str, refused: str, tmp_path):
+    units, text, _ = CASES[case]
+    (tmp_path / "a.crm").write_text(text)
+    shell = Machine(tmp_path, units)
+    for name in ("app.timer", "srv.mount"):
+        (tmp_path / name).touch()
+    assert kinds([shell.refusal(f"configure load update {tmp_path}/a.crm")]) == refused
+    assert (shell.client.cib.find("app") is None) == bool(refused)
+
+
+def test_a_stored_unit_hinders_no_change(tmp_path):
+    shell = Machine(tmp_path, MOUNT, f"{APP}\nprimitive data systemd:srv.mount meta target-role=Stopped")
+    for line in ("configure delete data --yes", "configure rename app shop --yes", "configure verify"):
+        assert shell.refusal(line) == ""
 
 
 @pytest.mark.parametrize(
