@@ -22,7 +22,7 @@ from tests.sim.readiness.clusters import Restless, random_cluster, rest, session
 from tests.sim.world import SimWorld
 
 
-AFTER_MS: Final = 14_000
+AFTER_MS: Final = 28_000
 """By then, every timer of these clusters has run out."""
 STEP_MS: Final = 20
 Places = frozenset[tuple[str, str, bool]]
