@@ -84,6 +84,8 @@ class Guarding(NamedTuple):
     """Those that may run on several nodes at once."""
     lifted: frozenset[str] = frozenset()
     """The keys in maintenance. Their units may start until it ends, or until the node boots."""
+    together: Mapping[str, str] = {}
+    """Keys that have the same value here always run on the same node."""
 
 
 def own_unit(agent: Agent) -> str:

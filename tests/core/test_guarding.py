@@ -48,3 +48,18 @@ def test_what_is_guarded_and_what_is_lifted_until_the_next_boot(text: str, guard
 def test_only_a_clone_without_a_primary_counts_as_running_on_several_nodes() -> None:
     found = guarding("clone c web; clone p db meta promotable=true")
     assert [one.agent.type for one in found.shared] == ["nginx"]
+
+
+@pytest.mark.parametrize(
+    ("text", "are_together"),
+    [
+        ("group g web db", True),
+        ("primitive ip systemd:ip; group g ip db; colocation c inf: web g", True),
+        ("colocation c 100: web db", False),
+        ("primitive p systemd:p; clone k p; colocation c inf: web k; colocation d inf: db k", False),
+        ("", False),
+    ],
+)
+def test_resources_count_as_together_only_if_they_must_share_a_node(text: str, *, are_together: bool) -> None:
+    together = guarding(text).together
+    assert (WEB in together and together[WEB] == together.get(DB)) is are_together

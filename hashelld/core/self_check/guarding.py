@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from itertools import pairwise
 
 from hashelld.agents.needs import Guarding, Service, guard_key
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import is_hold
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.moves import REBUILD
-from hashelld.cib.relations import resources_in
-from hashelld.cib.resources import is_promotable, is_set_unmanaged, with_members
+from hashelld.cib.relations import With, is_required, relations_of, resources_in
+from hashelld.cib.resources import is_promotable, is_set_unmanaged, outermost_of, with_members
 from hashelld.cib.view import Unmanaged
 from hashelld.core.state import NodeState
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.resource import Clone
+from hashelld.model.resource import Clone, Group
 
 
 class GuardedResources:
@@ -53,7 +54,33 @@ def guarding_of(cib: Cib, node: NodeId, services: Mapping[Service, list[str]], t
         if guarded := [name for name in names if name not in left_out]:
             keys[service] = tuple(guard_key(name, service.agent) for name in guarded)
             free.update(guard_key(name, service.agent) for name in guarded if is_in_maintenance or name in lifted)
-    return Guarding(keys, frozenset(one for one in keys if cloned.issuperset(services[one])), frozenset(free))
+    shared, leaders = frozenset(one for one in keys if cloned.issuperset(services[one])), _leaders(cib)
+    together = {guard_key(name, one.agent): leaders[name] for one in keys for name in services[one] if name in leaders}
+    return Guarding(keys, shared, frozenset(free), together)
+
+
+def _leaders(cib: Cib) -> dict[str, str]:
+    """For each resource that must share its node with others, the first one of these. A clone ties nothing together."""
+    links: dict[str, list[str]] = {}
+    for one in relations_of(cib):
+        if isinstance(one, With) and is_required(one):
+            named = (*one.resources, *one.needed)
+            if isinstance(one.source, Group) or not any(_is_cloned(cib, name) for name in named):
+                for first, second in pairwise(sorted(with_members(cib, named))):
+                    links.setdefault(first, []).append(second)
+                    links.setdefault(second, []).append(first)
+    leaders: dict[str, str] = {}
+    for leader in links:
+        left = [leader]
+        while left:
+            if (name := left.pop()) not in leaders:
+                leaders[name] = leader
+                left += links[name]
+    return leaders
+
+
+def _is_cloned(cib: Cib, name: str) -> bool:
+    return isinstance(cib.find(outermost_of(cib, name)), Clone)
 
 
 def _unprobed(cib: Cib, node: NodeId) -> frozenset[str]:

@@ -46,9 +46,14 @@ _Keys = Mapping[str, frozenset[str]]
 """`Guard.keys` by unit."""
 
 
+def can_permit() -> bool:
+    """Does systemd run, and may this process make permits? A generator may exist even if /etc is read-only now."""
+    return Path(SYSTEMD_RUNS).exists() and os.access(Path(_PERMIT).parent, os.W_OK)
+
+
 def can_guard() -> bool:
-    """Does systemd run, and may this process give it a generator?"""
-    return Path(SYSTEMD_RUNS).exists() and os.access(GENERATOR.parent.parent, os.W_OK)
+    """May it also give systemd a generator?"""
+    return can_permit() and os.access(GENERATOR.parent.parent, os.W_OK)
 
 
 def guarded_units() -> frozenset[str]:
@@ -77,13 +82,13 @@ def permitted(resource: str, agent: Agent) -> Iterator[None]:
 
 def generator_of(guards: Mapping[str, Guard], code: Path) -> str:
     """The text of the generator. It does nothing once the file `code` is gone, unless its disk is not mounted yet."""
-    disk = next(folder for folder in code.parents if folder.is_mount())
+    disk = next(filter(Machine().is_mounted, map(str, code.parents)), "/")  # `Path.is_mount` overlooks a bind mount.
     listed = {unit: sorted(guard.keys) for unit, guard in sorted(guards.items()) if guard.keys}
     lines = [
         "#!/bin/sh",
         "# Written by hashelld, so that only the cluster starts its resources: see hashell-services(7).",
         _LIST + msgspec.json.encode(listed).decode(),
-        f"if [ ! -e {quote(str(code))} ] && mountpoint -q {quote(str(disk))}; then exit 0; fi",
+        f"if [ ! -e {quote(str(code))} ] && mountpoint -q {quote(disk)}; then exit 0; fi",
         'cd "$2" || exit',
         join(["mkdir", "-p", "--", *_REQUIRED_BY_BOOT, *(f"{unit}.d" for unit in sorted(guards))]),
     ]
@@ -99,7 +104,7 @@ def _settings(unit: str, guard: Guard) -> Iterator[str]:
     if guard.keys:
         yield f"ConditionPathExists={permit_of(unit)}"
     yield from (f"ConditionPathIsMountPoint={folder.replace('%', '%%')}" for folder in sorted(guard.mounted))
-    yield from (f"Wants={socket}" for socket in sorted(guard.sockets))
+    yield from (f"Wants={other}" for other in sorted(guard.wants))
     if guard.part_of:
         yield f"PartOf={guard.part_of}"
 
@@ -152,7 +157,7 @@ class Permits:
     def _settle(self, units: Iterable[str]) -> None:
         for unit in units:
             keys = self._keys[unit]
-            is_lifted = self._held is not None and self._held.isdisjoint(keys)
+            is_lifted = self._held is not None and not keys <= self._held
             _set_permit(unit, is_given=is_lifted or any(map(self._instances.get, {unit, *keys})))
 
 
@@ -166,9 +171,9 @@ class Generator:
         self._guards: Mapping[str, Guard] | None = None
         self._text = ""
         self._keys = _listed()
-        self._is_reload_due = False
         self.in_force = _in_force(self._keys)
         """The units that systemd guards."""
+        self._is_reload_due = self.in_force != self._keys.keys()
 
     def look_at_boot(self) -> bool:
         """Set and return `has_booted`. While starts of the boot are still queued, no guard may be lifted."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 import msgspec
@@ -11,7 +11,7 @@ import msgspec
 from hashelld.agents.needs import Guarding, own_unit
 from hashelld.io.boot.matches import Matches
 from hashelld.io.boot.mounts import fsck_unit
-from hashelld.io.boot.units import Unit, Units
+from hashelld.io.boot.units import LINKED, Unit, Units
 from hashelld.model.agents.units import path_of_unit, unit_of_path
 
 
@@ -30,6 +30,10 @@ _NEEDS_PATHS: Final = {
 They are the "Implicit dependencies" in the manual pages of systemd.
 """
 _LEVELS_TRIED_MAX: Final = 16
+_PULLED_TRIED_MAX: Final = 1_000
+"""A template may want ever new instances of itself."""
+_OF_SYSTEM: Final = frozenset({"multi-user.target", "basic.target", "sysinit.target", "sockets.target"})
+"""These have been reached long before, and lead to all enabled units."""
 _LIFELINES: Final = frozenset({"hashelld.service", "ssh.service", "sshd.service", "dbus.service", "-.mount"})
 """Without these, the cluster could not start anything, or nobody could log in."""
 _OF_BOOT: Final = frozenset({"network.target", "network-pre.target", "network-online.target", "remote-fs-pre.target"})
@@ -42,8 +46,8 @@ class Guard(msgspec.Struct, omit_defaults=True):
     """The unit may start while a resource with one of these runs on the node. If there is none, it always may."""
     mounted: set[str] = set()
     """It is skipped unless these folders are mounted."""
-    sockets: set[str] = set()
-    """A boot no longer starts its sockets, so its own start does."""
+    wants: set[str] = set()
+    """A boot no longer starts its sockets and parts, so its own start does."""
     part_of: str = ""
     """A socket stops with its service. Otherwise it would fail when a client connects."""
 
@@ -69,6 +73,8 @@ def guards_of(
                 guards.setdefault(match.unit.name, Guard()).keys.update(keys)
     guards |= {name: guard for name, guard in own.items() if name in guards}
     if guards:
+        _add_parts(guards, units, own, started)
+        _add_needed(guards, units, own, guarding.together)
         _add_triggers(guards, among, started)
         _add_users_of_mounts(guards, units, among)
     return guards
@@ -80,6 +86,37 @@ def _is_of_boot(unit: Unit) -> bool:
     return is_early or unit.mount is not None or not _OF_BOOT.isdisjoint(unit.words("Before"))
 
 
+def _add_parts(guards: dict[str, Guard], units: Units, own: Container[str], started: Container[str]) -> None:
+    for name in (name for name in guards if name in started and name not in own):
+        for whole in units.get(name).words("PartOf"):
+            if whole in own and whole in guards and guards[whole].keys <= guards[name].keys:
+                guards[whole].wants.add(name)
+
+
+def _add_needed(guards: dict[str, Guard], units: Units, own: Iterable[str], together: Mapping[str, str]) -> None:
+    """A unit may start another resource's unit before the cluster does, if both have to run on the same node."""
+    added: list[tuple[str, str]] = []
+    for name in (name for name in own if name in guards):
+        for key in guards[name].keys & together.keys():
+            needed = (one for one in _pulled_by(units, name) if one in guards)
+            added += ((one, key) for one in needed if together[key] in map(together.get, guards[one].keys))
+    for name, key in added:
+        guards[name].keys.add(key)
+
+
+def _pulled_by(units: Units, name: str) -> set[str]:
+    """The units that its start also starts, at any depth."""
+    found, left = {name}, [units.get(name)]
+    while left and len(found) < _PULLED_TRIED_MAX:
+        unit = left.pop()
+        linked = (posixpath.basename(link) for kind in LINKED for link in units.entries(unit, kind))
+        for one in map(units.get, (*_required_by(unit), *unit.words("Wants"), *linked)):
+            if one.name not in found and one.name not in _OF_SYSTEM:
+                found.add(one.name)
+                left.append(one)
+    return found
+
+
 def _add_triggers(guards: dict[str, Guard], among: Sequence[Unit], started: Container[str]) -> None:
     """A timer needs no guard, because it only finds its service skipped."""
     for unit in among:
@@ -87,7 +124,7 @@ def _add_triggers(guards: dict[str, Guard], among: Sequence[Unit], started: Cont
         if is_trigger and unit.name not in guards and (guard := guards.get(unit.triggered)):
             guards[unit.name] = Guard(set(guard.keys))
             if unit.name.endswith(".socket") and unit.name in started:
-                guard.sockets.add(unit.name)
+                guard.wants.add(unit.name)
                 guards[unit.name].part_of = unit.triggered
 
 

@@ -31,6 +31,13 @@ _SPELLINGS: Final = {
 
 They are written without the endings that `_name` cuts off: `bin` is bind, and `name` is named.
 """
+_KNOWN: Final = frozenset((
+    "postgres", "postmaster", "postgresql", "pg_ctl", "pg_ctlcluster", "pgsql", "pgsqlms",
+    "mysql", "mysqld", "mysqld_safe", "mariadb", "mariadbd", "mariadbd-safe", "galera",
+    "apache", "apache2", "apachectl", "apache2ctl", "start_apache2", "httpd",
+    "redis", "redis-server", "valkey-server", "nginx", "nfsserver", "rpc.nfsd", "named", "slapd",
+))  # fmt: skip
+"""The exact names of their programs, agents and units. `mysite` only resembles one."""
 _OF_PROGRAMS: Final = re.compile(r"(?<=..)(server|cluster|site|start|safe|ctl|d)+$")
 _OF_FILES: Final = re.compile(r"(?<=..)(server|d)+$")
 """The endings of names. A file such as `redis-cluster.conf` belongs to a second instance."""
@@ -70,16 +77,20 @@ class Server(NamedTuple):
     """What tells instances apart only if both have it: the environment, and options that name sockets or devices."""
     arguments: tuple[str, ...] = ()
     is_main: bool = True
-    """False: it is one of the many commands of a script, or only the name of its unit suggests it."""
+    """False: it is one of the many commands of a script."""
+    is_known: bool = False
+    """Its program, agent or unit is in `_KNOWN`, so that `name` is no guess."""
 
     def is_same(self, other: Server) -> bool:
         """Is it certain that the other one runs this instance, and has no other job?"""
-        if not (other.is_main and self.may_be_same(other)):
+        if not (self.is_main and other.is_main and self.may_be_same(other)):
             return False
-        if self.call is not None and self.name not in _SPELLINGS:
-            return self.is_main and (self.arguments, self.variables) == (other.arguments, other.variables)
-        is_usual = self.name in _SPELLINGS and self.places == other.places
-        return is_usual or bool(self.places & other.places - {_USUAL})
+        names_same_place = bool(self.places & other.places - {_USUAL})
+        if self.is_known and other.is_known:
+            return names_same_place or (self.places == other.places and other.call is not None)
+        if self.call is None:
+            return names_same_place and self.name not in _SPELLINGS and other.call is not None
+        return (self.call, self.arguments, self.variables) == (other.call, other.arguments, other.variables)
 
     def may_be_same(self, other: Server) -> bool:
         """Would both run the same instance, as far as one can tell?"""
@@ -111,17 +122,17 @@ def servers_of_start(machine: Machine, start: Start, *, only_main: bool = False)
     if all(one.words[0] == "sh" for one in commands):
         return []
     starts = [one for one in commands if not is_no_start(one.words)]
-    name = _name(start.unit.partition("@")[0].removesuffix(".service"))
+    stem = start.unit.partition("@")[0].removesuffix(".service")
+    name = _name(stem)
     found = [(one, _of_command(machine, start, one.words)) for one in starts]
     servers = [
-        server._replace(is_main=one.is_main or server.name == name)
+        server._replace(is_main=one.is_main or (server.name == name and stem in _KNOWN))
         for one, server in found
         if one.is_main or not only_main or server.name in _SPELLINGS
     ]
     if starts and (name in _SPELLINGS or not only_main) and all(one.name not in (name, *ENGINES) for one in servers):
-        servers.append(
-            _of_command(machine, start, starts[0].words, name)._replace(call=None, is_main=name in _SPELLINGS)
-        )
+        named = _of_command(machine, start, starts[0].words, name)
+        servers.append(named._replace(call=None, is_main=stem in _KNOWN, is_known=stem in _KNOWN))
     # A script also calls its server without arguments, as in `$DAEMON -t`.
     placed = {one.name for one in servers if _USUAL not in one.places}
     return [one for one in servers if one.name not in placed or _USUAL not in one.places]
@@ -136,7 +147,7 @@ def servers_of_agent(machine: Machine, agent_type: str, parameters: Mapping[str,
         given = {"config": "/etc/my.cnf", "datadir": "/var/lib/mysql"} if name == _MYSQL else {}
         places = _places(machine, name, [*(given | dict(parameters)).items(), *options])
         implied = _places(machine, name, (("", path) for path in _implied(name, parameters)))
-        yield Server(name, (places or frozenset({_USUAL})) | implied, ports)
+        yield Server(name, (places or frozenset({_USUAL})) | implied, ports, is_known=agent_type in _KNOWN)
 
 
 def _implied(name: str, parameters: Mapping[str, str]) -> Iterator[str]:
@@ -169,7 +180,8 @@ def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str 
     if not places:  # Any other path may make it a second instance, unless that belongs to the program.
         places = frozenset({one for one in paths if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
     variables |= {label: value for label, value in given if _STATE.search(value) and not _OF_PROCESS.search(value)}
-    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call), variables, tuple(words[1:]))
+    ports, is_known = _ports(arguments) or frozenset({""}), posixpath.basename(words[0]) in _KNOWN
+    return Server(name, places, ports, frozenset(call), variables, tuple(words[1:]), is_known=is_known)
 
 
 def _choices(words: Sequence[str], arguments: Iterable[tuple[str, str]], variables: Mapping[str, str]) -> Iterator[str]:

@@ -64,7 +64,7 @@ class _Boot:
 
     def guards(self, guarding: Guarding) -> dict[str, Guard]:
         keys = {service: each for service, each in guarding.keys.items() if _may_start_at_boot(service)}
-        guarding = Guarding(keys, guarding.shared)
+        guarding = guarding._replace(keys=keys, lifted=frozenset())
         if self._guards is None or self._guards[0] != guarding:
             self._guards = guarding, guards_of(self._units, self._among, self._matches, self._walk.started, guarding)
         return self._guards[1]

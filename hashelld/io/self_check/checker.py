@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
-from hashelld.io.boot.guard import Generator, Permits, can_guard
+from hashelld.io.boot.guard import Generator, Permits, can_permit
 from hashelld.io.boot.starters import BootWatch
 from hashelld.io.clock import Clock
 from hashelld.io.self_check.disks import DiskReader
@@ -54,7 +54,7 @@ class Checker:
         self._interfaces = Interfaces(is_in_network=self._is_in_network)
         self._duplicates: Repeated[dict[Identity, tuple[str, ...]]] | None = None
         self._boot = BootWatch()
-        self.permits = Permits() if self._is_in_network and can_guard() else None
+        self.permits = Permits() if self._is_in_network and can_permit() else None
         self._generator = None if self.permits is None else Generator(clock, self.permits)
         self._asked: CheckMachine | None = None
         self._told: MachineChecked | None = None

@@ -121,6 +121,16 @@ def test_the_skipped_start_says_what_lets_a_person_start_it_with_the_cluster_dea
     lab.await_idle()
 
 
+def test_a_node_whose_etc_has_become_read_only_still_takes_over(lab: HashelldLab) -> None:
+    sh(lab, "node1", "mount --bind /etc/systemd /etc/systemd && mount -o remount,bind,ro /etc/systemd")
+    sh(lab, "node1", "systemctl restart hashelld")
+    wait_until(lambda: lab.shell("node2", "check").code == 0, LIMIT_S, "the new daemon", 0.5)
+    for node in ("node1", "node2"):
+        lab.shell("node2", "resource", "move", "web", node, "--wait").ok()
+        assert active(lab, node, "app") == ["app"]
+    sh(lab, "node1", "umount --lazy /etc/systemd")
+
+
 def test_maintenance_lifts_the_guard_but_not_for_a_boot(lab: HashelldLab) -> None:
     lab.shell("node1", "maintenance", "on").ok()
     assert starts_by_hand(lab, "node1")

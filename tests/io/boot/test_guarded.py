@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -58,6 +59,45 @@ def test_what_may_be_another_server_or_has_other_jobs_is_only_reported(tree: Tre
     assert (tree.guards(resource), tree.unguarded(resource)) == ({}, ["any.service"])
 
 
+@pytest.mark.parametrize(
+    ("resource", "name", "start"),
+    [
+        ("systemd:mariadb", "mysite", "/opt/plain --name x"),
+        ("mysql", "my-server", "/usr/bin/java -jar app.jar"),
+        ("systemd:mysite", "mariadb", "/usr/sbin/mariadbd"),
+        ("apache", "http-server", "/usr/bin/python3 -m http.server"),
+        ("apache", "hook", "/usr/bin/http POST example.org"),
+        ("named", "name-server", "/opt/names"),
+        ("ocf:local:mysite", "mariadb", "/usr/sbin/mariadbd"),
+        ("redis", "redis", "/opt/proxy"),
+    ],
+)
+def test_a_similar_name_proves_nothing(tree: Tree, resource: str, name: str, start: str) -> None:
+    tree.write(f"{PACKAGED}/mariadb.service", "ExecStart=/usr/sbin/mariadbd")
+    tree.write(f"{PACKAGED}/mysite.service", "ExecStart=/opt/plain")
+    tree.enable(f"{name}.service", f"ExecStart={start}")
+    assert f"{name}.service" not in tree.guards(resource)
+
+
+def test_a_unit_may_start_what_it_needs_if_the_cluster_keeps_both_on_one_node(tree: Tree) -> None:
+    tree.write(f"{PACKAGED}/front.service", "Wants=between.target\nExecStart=/opt/front")
+    tree.write(f"{PACKAGED}/between.target", "BindsTo=back.service")
+    tree.write(f"{PACKAGED}/back.service", "ExecStart=/opt/back")
+    both = ("systemd:front", "systemd:back")
+    assert tree.guards(*both)["back.service"].keys == {"back.service"}
+    together = tree.guards(*both, are_together=True)
+    assert together["back.service"].keys == {"back.service", "front.service"}
+    assert together["front.service"].keys == {"front.service"}
+
+
+def test_the_whole_starts_the_parts_that_a_boot_would_have_started(tree: Tree) -> None:
+    tree.write(f"{PACKAGED}/suite.service", "ExecStart=/bin/true")
+    tree.enable("one.service", "PartOf=suite.service\nExecStart=/opt/one")
+    tree.write(f"{PACKAGED}/spare.service", "PartOf=suite.service\nExecStart=/opt/spare")
+    assert tree.guards("systemd:suite")["suite.service"].wants == {"one.service"}
+    assert not tree.guards("systemd:suite", "systemd:one")["suite.service"].wants
+
+
 def test_rc_local_is_only_reported(tree: Tree) -> None:
     tree.write("/etc/rc.local", f"#!/bin/sh\n/opt/other\nexec postgres -D {DATA}\n")
     assert (tree.guards(PGSQL), tree.unguarded(PGSQL)) == ({}, ["/etc/rc.local"])
@@ -70,7 +110,7 @@ def test_the_own_unit_is_guarded_under_its_real_name_with_its_parts_and_sockets(
     tree.enable("app.timer", "OnBootSec=1", "timers.target")
     keys = {"alias.service"}
     assert tree.guards("systemd:alias") == {
-        "app.service": Guard(keys, sockets={"app.socket"}),
+        "app.service": Guard(keys, wants={"app.socket"}),
         "app.socket": Guard(keys, part_of="app.service"),
     }
     assert tree.guards("systemd:shop.target").keys() == {"shop.target", "app.service", "app.socket"}
@@ -166,6 +206,21 @@ def test_on_debian_each_resource_guards_only_the_units_of_its_server(tree: Tree)
     assert {"nginx.service", "apache2.service", "mariadb.service", "postgresql@15-main.service"} <= guards.keys()
     servers = ("nginx", "apache2", "mariadb", "redis-server", "nfs-server", "postgresql@15-main", "named", "slapd")
     assert [unit for unit in guards if not unit.startswith(servers)] == []
+
+
+@pytest.mark.needs("root")
+def test_the_generator_guards_while_the_bind_mount_with_hashell_is_missing(tmp_path: Path) -> None:
+    for name in ("kept", "venv", "out"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "kept/code.py").touch()
+    write = (
+        "import sys, pathlib; from hashelld.io.boot.guard import Guard, generator_of;"
+        "print(generator_of({'a.service': Guard({'a'})}, pathlib.Path(sys.argv[1])))"
+    )
+    bound = ["unshare", "--mount", "sh", "-ec", 'mount --bind "$0/kept" "$0/venv"; "$1" -c "$2" "$0/venv/code.py"']
+    script = subprocess.run([*bound, tmp_path, sys.executable, write], check=True, capture_output=True).stdout
+    subprocess.run(["/bin/sh", "-ec", script, "generator", "", tmp_path / "out"], check=True)
+    assert (tmp_path / "out/a.service.d" / GUARD_DROP_IN).exists()
 
 
 def test_the_generator_takes_any_name_and_does_nothing_once_hashell_is_gone(tmp_path: Path) -> None:

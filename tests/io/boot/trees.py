@@ -46,9 +46,10 @@ class Tree:
         one = service(resource)
         return self.watch.starters((one,)).get(one, ())
 
-    def guards(self, *resources: str, are_clones: bool = False) -> dict[str, Guard]:
+    def guards(self, *resources: str, are_clones: bool = False, are_together: bool = False) -> dict[str, Guard]:
         keys = {one: (guard_key("resource", one.agent),) for one in map(service, resources)}
-        return self.watch.guards(tuple(keys), Guarding(keys, frozenset(keys if are_clones else ())))
+        together = {key: "group" for (key,) in keys.values() if are_together}
+        return self.watch.guards(tuple(keys), Guarding(keys, frozenset(keys if are_clones else ()), together=together))
 
     def unguarded(self, resource: str) -> list[str]:
         """What a boot starts in spite of the guard."""
