@@ -8,7 +8,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
 from functools import lru_cache
-from os.path import commonprefix
 from typing import Final
 
 import msgspec
@@ -101,8 +100,8 @@ def resembling(word: str, candidates: Iterable[str]) -> list[str]:
 
 def _slips(word: str, meant: str) -> int:
     """The edit distance: how many letters are wrong, missing or too many. Swapped neighbours count as one."""
-    alike = len(commonprefix((word, meant)))  # noqa: RUF071 - long names begin alike, and the rest is quadratic
-    word, meant = word[alike:], meant[alike:]
+    while word and word[0] == meant[:1]:  # Long names begin alike, and the rest is quadratic.
+        word, meant = word[1:], meant[1:]
     above, row = list[int](), list(range(len(meant) + 1))
     for i, typed in enumerate(word):
         two_above, above, row = above, row, [i + 1]

@@ -98,7 +98,7 @@ def test_a_recipe_whose_checks_protect_data_is_refused(more: list[str]) -> None:
 
 def test_databases_and_shared_disks_need_the_shell() -> None:
     found = {name for name, recipe in web_recipes().items() if origins()[name] == OWN and needs_shell(recipe)}
-    assert found == {"drbd", "galera", "nfs", "postgresql", "postgresql-pgsql", "redis", "shared-disk"}
+    assert found == {"booth-site", "drbd", "galera", "nfs", "postgresql", "postgresql-pgsql", "redis", "shared-disk"}
 
 
 def test_a_password_is_in_no_preview_result_or_log() -> None:
