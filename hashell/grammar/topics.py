@@ -170,7 +170,7 @@ TOPICS: Final = (
         name="cron",
         summary="Run a scheduled job on one node only.",
         synonyms="crontab cronjob cron-job timers systemd-timer job",
-        text="Write the job as a systemd timer and service on every node, and do not enable them. Keep "
+        text="Write the job as a systemd timer and service on every node. Keep "
         "Persistent=false, or a move repeats the job.",
         steps=(
             ("Add the timer to the group of the service",

@@ -418,8 +418,8 @@ class World:
 
     def _permit(self, resource: ResourceId, record: StartRecord | None) -> None:
         """A record exists from before the start until after the stop. So long, systemd may start its units."""
-        if self.checker.permits is not None:
-            self.checker.permits.note(resource, None if record is None else record.agent)
+        if self.checker.generator is not None:
+            self.checker.generator.permits.note(resource, None if record is None else record.agent)
 
     def _cut_off(self, until_ms: Millis) -> None:
         if self._cut_off_until_ms != FALL_SILENT.until_ms:

@@ -1,16 +1,13 @@
 """Tells systemd that only the cluster starts the units of resources.
 
-A generator in /etc gives each guarded unit a condition: a file in /run, its permit, has to exist. So a boot begins
-without any. The daemon makes the permits of a resource before its start, and removes them after its stop.
-
-A generator, unlike plain drop-ins, can notice that hashell has been removed or downgraded, and then guards nothing.
+A generator in /etc gives each guarded unit a condition: its permit has to exist. Unlike plain drop-ins, a generator
+can notice that hashell has been removed or downgraded, and then guards nothing.
 """
 
 from __future__ import annotations
 
 import os
-import threading
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from shlex import join, quote
@@ -18,23 +15,20 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.needs import Guarding, guard_key
+from hashelld.agents.needs import guard_key
 from hashelld.config.reading import content_of
 from hashelld.io.boot.guarded import Guard
 from hashelld.io.boot.machine import Machine
+from hashelld.io.boot.permits import Keys, Permits, can_permit, permit_of, set_permit
 from hashelld.io.boot.programs import output_of
-from hashelld.io.boot.units import EARLY, GUARD_DROP_IN, SYSTEMD_RUNS
+from hashelld.io.boot.units import EARLY, GUARD_DROP_IN
 from hashelld.io.clock import Clock
 from hashelld.io.stored.files import sync_directory
-from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Agent
 from hashelld.wire.undecodable import UNDECODABLE
 
 
 GENERATOR: Final = Path("/etc/systemd/system-generators/hashell-guard")
-_PERMIT: Final = "/run/hashell-guard.touch-this-to-start."
-"""systemd shows the path for a skipped start, so it says what to do. No folder has to exist for it."""
-_NAME_LENGTH: Final = 200
 _REQUIRED_BY_BOOT: Final = ("local-fs.target.requires", "remote-fs.target.requires")
 _LIST: Final = "# The units, each with its resources: "
 _SYSTEMCTL_S: Final = 90
@@ -42,17 +36,9 @@ _SYSTEMCTL_S: Final = 90
 _BOOT_MS: Final = 300_000
 """A boot that has not finished by then is stuck, and starts nothing more. No decision of the cluster depends on it."""
 
-_Keys = Mapping[str, frozenset[str]]
-"""`Guard.keys` by unit."""
-
-
-def can_permit() -> bool:
-    """Does systemd run, and may this process make permits? A generator may exist even if /etc is read-only now."""
-    return Path(SYSTEMD_RUNS).exists() and os.access(Path(_PERMIT).parent, os.W_OK)
-
 
 def can_guard() -> bool:
-    """May it also give systemd a generator?"""
+    """May this process make permits, and give systemd a generator?"""
     return can_permit() and os.access(GENERATOR.parent.parent, os.W_OK)
 
 
@@ -61,23 +47,18 @@ def guarded_units() -> frozenset[str]:
     return _in_force(_listed())
 
 
-def permit_of(unit: str) -> Path:
-    """The file that lets a guarded unit start."""
-    return Path(_PERMIT + unit.replace("\\", "_")[:_NAME_LENGTH])
-
-
 @contextmanager
 def permitted(resource: str, agent: Agent) -> Iterator[None]:
     """In this block, the units of a resource may start. It is for a person who runs its agent by hand."""
     key = guard_key(resource, agent)
     lacking = [unit for unit, keys in _listed().items() if key in keys and not permit_of(unit).exists()]
     for unit in lacking:
-        _set_permit(unit, is_given=True)
+        set_permit(unit, is_given=True)
     try:
         yield
     finally:
         for unit in lacking:
-            _set_permit(unit, is_given=False)
+            set_permit(unit, is_given=False)
 
 
 def generator_of(guards: Mapping[str, Guard], code: Path) -> str:
@@ -109,68 +90,17 @@ def _settings(unit: str, guard: Guard) -> Iterator[str]:
         yield f"PartOf={guard.part_of}"
 
 
-class Permits:
-    """Makes and removes the permits. /run is in memory, so the loop may call this."""
-
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
-        self._running: dict[ResourceId, str] = {}
-        """The key of each instance that may be active on this node."""
-        self._instances: dict[str, set[ResourceId]] = {}
-        self._keys: _Keys = {}
-        self._units: dict[str, list[str]] = {}
-        self._held: frozenset[str] | None = None
-        """The keys whose units need the cluster's start. None: all, because that is not known yet."""
-        self._index(_listed())
-
-    def note(self, resource: ResourceId, agent: Agent | None) -> None:
-        """An instance is about to start, or has been found. Without an agent: it has stopped."""
-        with self._lock:
-            before = self._running.pop(resource, "")
-            self._instances.get(before, set()).discard(resource)
-            key = ""
-            if agent is not None:
-                key = self._running[resource] = guard_key(without_number(resource), agent)
-                self._instances.setdefault(key, set()).add(resource)
-            if key != before:
-                self._settle((*self._units.get(before, ()), *self._units.get(key, ())))
-
-    def follow(self, keys: _Keys | None = None, guarding: Guarding | None = None) -> None:
-        """Take other units, or other resources. A deleted one is not held, although systemd may still guard it."""
-        with self._lock:
-            before = self._keys, self._held
-            if keys is not None and keys != self._keys:
-                for unit in self._keys.keys() - keys.keys():
-                    _set_permit(unit, is_given=False)
-                self._index(keys)
-            if guarding is not None:
-                self._held = frozenset(key for each in guarding.keys.values() for key in each) - guarding.lifted
-            if before != (self._keys, self._held):
-                self._settle(self._keys)
-
-    def _index(self, keys: _Keys) -> None:
-        self._keys, self._units = keys, {}
-        for unit, each in keys.items():
-            for key in {unit, *each}:  # Until the next look, a new resource's unit may be listed under another.
-                self._units.setdefault(key, []).append(unit)
-
-    def _settle(self, units: Iterable[str]) -> None:
-        for unit in units:
-            keys = self._keys[unit]
-            is_lifted = self._held is not None and not keys <= self._held
-            _set_permit(unit, is_given=is_lifted or any(map(self._instances.get, {unit, *keys})))
-
-
 class Generator:
     """Keeps the generator up to date. It waits for the disk and for systemd, so only a thread may use it."""
 
-    def __init__(self, clock: Clock, permits: Permits) -> None:
-        self._clock, self._permits = clock, permits
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
         self._boot_ends_ms = clock.now() + _BOOT_MS
         self.has_booted = False
         self._guards: Mapping[str, Guard] | None = None
         self._text = ""
         self._keys = _listed()
+        self.permits = Permits(self._keys)
         self.in_force = _in_force(self._keys)
         """The units that systemd guards."""
         self._is_reload_due = self.in_force != self._keys.keys()
@@ -188,27 +118,18 @@ class Generator:
         with suppress(OSError, ValueError):
             if self._text != _read():
                 keys = {unit: frozenset(guard.keys) for unit, guard in guards.items() if guard.keys}
-                self._permits.follow({**self._keys, **keys})
+                self.permits.follow({**self._keys, **keys})
                 _replace(self._text)
                 self._keys, self._is_reload_due = keys, True
         # A reload during an update of hashell may have dropped the guards. One that has not helped is not repeated.
         has_lost = not self.in_force <= _in_force(self._keys)
         if self._is_reload_due or has_lost:
             self._is_reload_due = output_of(Machine(), ("systemctl", "daemon-reload"), _SYSTEMCTL_S) != ""
-            self._permits.follow(self._keys)
+            self.permits.follow(self._keys)
         self.in_force = _in_force(self._keys)
 
 
-def _set_permit(unit: str, *, is_given: bool) -> None:
-    """If that fails, so does the start, and systemd names the condition."""
-    with suppress(OSError, ValueError):
-        if is_given:
-            permit_of(unit).touch()
-        else:
-            permit_of(unit).unlink()
-
-
-def _in_force(keys: _Keys) -> frozenset[str]:
+def _in_force(keys: Keys) -> frozenset[str]:
     return frozenset(unit for unit in keys if os.access(f"{EARLY}/{unit}.d/{GUARD_DROP_IN}", os.F_OK))
 
 
@@ -219,7 +140,7 @@ def _read() -> str:
         return ""
 
 
-def _listed() -> _Keys:
+def _listed() -> Keys:
     """What the generator says of itself. A daemon needs it for its first starts, before it has looked at any unit."""
     try:
         return msgspec.json.decode(_read().partition(_LIST)[2].partition("\n")[0], type=dict[str, frozenset[str]])

@@ -13,7 +13,8 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
-from hashelld.io.boot.guard import Generator, Permits, can_permit
+from hashelld.io.boot.guard import Generator
+from hashelld.io.boot.permits import can_permit
 from hashelld.io.boot.starters import BootWatch
 from hashelld.io.clock import Clock
 from hashelld.io.self_check.disks import DiskReader
@@ -54,8 +55,7 @@ class Checker:
         self._interfaces = Interfaces(is_in_network=self._is_in_network)
         self._duplicates: Repeated[dict[Identity, tuple[str, ...]]] | None = None
         self._boot = BootWatch()
-        self.permits = Permits() if self._is_in_network and can_permit() else None
-        self._generator = None if self.permits is None else Generator(clock, self.permits)
+        self.generator = Generator(clock) if self._is_in_network and can_permit() else None
         self._asked: CheckMachine | None = None
         self._told: MachineChecked | None = None
         self._needs = Repeated(clock, self._look, self._interfaces.close, wake)
@@ -123,12 +123,12 @@ class Checker:
 
     def _lift(self, asked: CheckMachine) -> None:
         """It needs no look, so a start by hand may follow a maintenance or a delete at once."""
-        if self.permits and self._generator and self._generator.has_booted:
-            self.permits.follow(guarding=asked.guarding)
+        if self.generator is not None and self.generator.has_booted:
+            self.generator.permits.follow(guarding=asked.guarding)
 
     def _guard(self, asked: CheckMachine) -> frozenset[str]:
         """Bring the guard up to date, and return its units."""
-        generator = self._generator
+        generator = self.generator
         if generator is None:
             return frozenset()
         if asked.guarding is not None and not generator.has_booted and generator.look_at_boot():
