@@ -170,7 +170,12 @@ def _risks(session: Session, before: Cib, after: Cib, *, is_tool: bool = False) 
 
 
 def _new_risks(session: Session, before: Cib, after: Cib, *, is_tool: bool = False) -> tuple[Diagnostic, ...]:
-    return tuple(one for one in _risks(session, before, after, is_tool=is_tool) if one.is_objection)
+    new = tuple(one for one in _risks(session, before, after, is_tool=is_tool) if one.is_objection)
+    return tuple(map(_as_warning, new)) if session.running.restores else new
+
+
+def _as_warning(objection: Diagnostic) -> Diagnostic:
+    return msgspec.structs.replace(objection, severity=Severity.WARNING)
 
 
 def _new_shared_machines(before: Cib, after: Cib, changed: set[str]) -> list[Diagnostic]:

@@ -92,10 +92,11 @@ class Monitors:
                 primitive = _with_monitor(primitive, monitor)
         return primitive
 
-    def without_advised(self, primitive: Primitive, role: str | None, interval: str, *, is_new: bool) -> Primitive:
+    def without_advised(self, primitive: Primitive, role: str | None, interval: str) -> Primitive:
         """The primitive without the advised monitors that give way to a `monitor` statement.
 
-        That is the one with the same interval, which would be refused, and in a new primitive the one for the role.
+        That is the one with the same interval, which would be refused, and the one for the role, whose timeout may be
+        too short.
         """
         agent = effective_agent(self._cib, primitive)
         if agent is None:
@@ -104,7 +105,7 @@ class Monitors:
 
         def gives_way(one: Operation) -> bool:
             is_for_role = _role(one.option("role")) == typed_role
-            is_in_way = one.interval_ms == parse_duration(interval) or (is_new and is_for_role)
+            is_in_way = one.interval_ms == parse_duration(interval) or is_for_role
             return is_in_way and self._is_advised(agent, one)
 
         return replace(primitive, operations=tuple(one for one in primitive.operations if not gives_way(one)))

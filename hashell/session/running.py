@@ -56,6 +56,8 @@ class Running(msgspec.Struct, Generic[S], kw_only=True):
     """The last version that it has committed, unless it has waited for that one."""
     may_unstash: bool = False
     """It may replace `secret:NAME` by a value: that is its purpose, or it goes back to an earlier configuration."""
+    restores: bool = False
+    """It brings back what a cluster has had: its dangerous settings count as stored."""
     has_waited: bool = False
     """Has it waited until the cluster had carried out its change?"""
     stages: tuple[Stage, ...] = ()

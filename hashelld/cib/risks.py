@@ -81,6 +81,11 @@ def _restart_policy(cib: Cib, primitive: Primitive) -> Iterator[str]:
             yield f"with --restart={policies[-1]} in run_opts"
 
 
+def _asynchronous(cib: Cib, primitive: Primitive) -> Iterator[str]:
+    if any("async" in options.split(",") for options in possible_values(cib, primitive, "options")):
+        yield "with the option async"
+
+
 def _without_hold(cib: Cib, primitive: Primitive) -> Iterator[str]:
     if lacks_hold(cib, primitive):
         yield f"without {OPTION}"
@@ -141,7 +146,7 @@ RISKS: Final = (
         "set fencing-device only on the resources that use the storage, and not on their group",
         classes=("ocf",),
     ),
-    Risk(("exportfs",), _has("options", "*async*"), "a failover loses acknowledged writes", "use sync"),
+    Risk(("exportfs",), _asynchronous, "a failover loses acknowledged writes", "use sync"),
 )
 
 

@@ -21,6 +21,8 @@ _WRITERS: Final = frozenset({"LVM", "LVM-activate", "Raid1", "VirtualDomain", "X
 _REPLICATED: Final = POSTGRESQL | {DRBD, GALERA, REDIS, "mariadb", "mysql"}
 _DISKS: Final = ("/dev/", "-U", "-L", "--uuid", "--label", "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=")
 """How the `device` of a Filesystem begins if it is a block device."""
+_NEVER_WRITTEN: Final = frozenset({"none", "iso9660", "squashfs", "erofs"})
+"""A bind mount, and types that are always read-only. `ro` is not enough: a journal is replayed all the same."""
 _ONLY_STORAGE: Final = FABRIC - {"fence_compute", "fence_ifmib"}
 
 
@@ -83,8 +85,9 @@ def _are_together(cib: Cib, primitive: Primitive, others: list[str]) -> bool:
 
 
 def _disk_of(cib: Cib, primitive: Primitive) -> str:
-    device = parameters_of(cib, primitive).get("device", "") if _type_of(cib, primitive) == "Filesystem" else ""
-    return device if device.startswith(_DISKS) else ""
+    values = parameters_of(cib, primitive) if _type_of(cib, primitive) == "Filesystem" else {}
+    device = values.get("device", "")
+    return device if device.startswith(_DISKS) and values.get("fstype") not in _NEVER_WRITTEN else ""
 
 
 def _type_of(cib: Cib, primitive: Primitive) -> str:

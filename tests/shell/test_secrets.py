@@ -220,7 +220,7 @@ def test_a_new_value_goes_into_the_file_on_all_nodes(name: str, secret: str) -> 
 def test_a_node_that_did_not_get_the_new_value_is_named() -> None:
     shell = Shell(STASHED, options=Options(yes=True))
     shell.programs.answers["node3:secret"] = Ended(code=1, err="no route to host")
-    with pytest.raises(Refused, match=r"Not all nodes have the new value.*\nnode3: no route"):
+    with pytest.raises(Refused, match=r"This node has the new value, but not all others.*\nnode3: no route"):
         shell.run("resource secret power set password geheim")
 
 

@@ -100,10 +100,11 @@ class Backup(msgspec.Struct, frozen=True, kw_only=True):
 
 def may_replace(backup: Backup, file: str, *, has_quorum: bool) -> bool:
     """Would nothing be lost if the backup replaced this file? Without a quorum, its configuration may be older."""
-    if not has_quorum:
-        return False
+    if has_quorum and not backup.unread:
+        return True
     try:
-        return not backup.unread or set(backup.unread).isdisjoint(read_backup(read_bytes(file), file).nodes)
+        old = read_bytes(file)
+        return not old or (has_quorum and set(backup.unread).isdisjoint(read_backup(old, file).nodes))
     except Refused:
         return False
 

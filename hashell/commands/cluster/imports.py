@@ -20,6 +20,7 @@ from hashell.grammar.kinds import Kind, Use, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.language.lower import read_cib
 from hashell.migration import report
 from hashell.migration.imported import Imported
 from hashell.migration.links.paths import Seen
@@ -27,6 +28,8 @@ from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
+from hashelld.cib.document import Cib
+from hashelld.cib.risks import risks
 from hashelld.model.addresses.hosts import is_address
 from hashelld.model.ids import is_node_name
 from hashelld.model.wording import listed
@@ -162,7 +165,8 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     if configuration:
         write_file(crm, configuration, Writing.REPLACE, mode=PRIVATE)  # It may hold the passwords of fence devices.
     files = f"{config}, {out / config_files.KEY_NAME} and {crm}" if configuration else f"{config} and its key"
-    steps = enumerate(_next_steps(kind, toml, out, crm if configuration else None), start=1)
+    dangers = _dangers(made)
+    steps = enumerate(_next_steps(kind, toml, out, crm if configuration else None, is_forced=bool(dangers)), start=1)
     text = f"Wrote {'; '.join((files, *kept))}.\n" + "".join(
         f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
     ).rstrip("\n")
@@ -170,11 +174,20 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
         text += "\n\nSolve this before you start with step 1:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     notices = made.notices if session.options.json else made.warnings  # Programs find every notice among the warnings.
-    warnings = (*report.losses_of(made), *notices)
+    warnings = (*report.losses_of(made), *notices, *dangers)
     return Message(text=text, data=data | report.account_of(made), warnings=warnings, notes=made.brief)
 
 
-def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:
+def _dangers(made: Imported) -> list[str]:
+    """The dangerous settings that the old cluster has. Their refusal would come while the services are down."""
+    nodes = "".join(f"\nnode {name}" for name in config_files.names_in(made.toml))
+    found = risks(Cib(), read_cib(made.configuration + nodes)[0], is_pacemaker=False)
+    return [f"{one.message}: {one.hint}" for one in found]
+
+
+def _next_steps(
+    kind: str, toml: str, out: FilePath, crm: FilePath | None, *, is_forced: bool = False
+) -> Iterator[tuple[str, ...]]:
     """The remaining steps of hashell-migration(7), with their commands. The service only reads the usual directory."""
     is_usual = out == FilePath(config_files.DEFAULT_DIR)
     folder = "" if is_usual else f" --dir {shlex.quote(str(out))}"
@@ -188,7 +201,8 @@ def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> It
     port = config_files.port_in(toml)
     yield f"On every node, open port {port} for UDP and TCP, and start hashelld", *(service if is_usual else by_hand)
     if crm is not None:
-        yield "Here, load the resources", f"hashell configure load update {shlex.quote(str(crm))}", "hashell status"
+        hashell = "hashell --force" if is_forced else "hashell"
+        yield "Here, load the resources", f"{hashell} configure load update {shlex.quote(str(crm))}", "hashell status"
     if is_usual and has_mode(toml):
         yield "Here, when the resources are loaded, check SBD and fit its timeouts", "hashell cluster sbd setup"
 

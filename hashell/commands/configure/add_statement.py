@@ -66,7 +66,10 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
     done = _done(session, keyword, statements, edits, is_again=bool(again))
     more_edits = following(session.draft.cib, edits)
+    before = session.draft.cib
     said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
+    if adds_monitors:
+        said = typed_monitors.with_losses(said, before, apply(base, edits), statements[0])
     return replace(
         typed_monitors.with_notes(said, added),
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),

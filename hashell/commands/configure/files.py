@@ -32,6 +32,7 @@ from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.procedures import without_records
+from hashelld.cib.properties import properties
 from hashelld.cib.xml.tree import writable
 from hashelld.model.controls import SIGNS
 from hashelld.model.secrecy.values import rewritten
@@ -139,6 +140,8 @@ def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
     """
     before = session.draft.cib
     loaded = read_text(session, path, mode)
+    # A configuration from Pacemaker is loaded while the services are down, so it must not be refused for what it had.
+    session.running.restores = properties(loaded.cib).dc_version not in (None, "", properties(before).dc_version)
     after = loaded.cib if mode == "update" else with_other_nodes(session, before, loaded.cib)
     after, notes = with_agents_values(session, before, after)
     after, held = with_left_behind(session, before, after)

@@ -54,7 +54,7 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     then = apply(then, tuple(Delete(one.id) for one in gone if session.live.cib.find(one.resource or "") is None))
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
     after, notes = with_agents_values(session, session.draft.cib, after, is_earlier=True)
-    session.running.may_unstash = True
+    session.running.may_unstash = session.running.restores = True
     said = replace_draft(session, after, f"The configuration is that of version {entries[at].version}.")
     if not said.data["changed"]:
         said = replace(said, text=said.text + _before_newest(entries, at, version))
@@ -87,7 +87,7 @@ def configure_revert(session: Session, version: VersionRef) -> Outcome:
             f"This has left nothing in the configuration: {step.told}\n  To move back what it has moved: {back}"
         )
     reverted, notes = with_agents_values(session, session.draft.cib, reverted, is_earlier=True)
-    session.running.may_unstash = True
+    session.running.may_unstash = session.running.restores = True
     return noted(replace_draft(session, reverted, f"Took back version {step.version}: {step.command}"), notes)
 
 

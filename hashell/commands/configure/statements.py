@@ -331,8 +331,8 @@ def configure_update(session: Session, statement: Rest) -> Outcome:
 def configure_monitor(session: Session, statement: Rest) -> Outcome:
     """Add a recurring monitor to a primitive.
 
-    It replaces the advised monitor that has the same interval, or in a primitive that is not committed yet, the one
-    for the same role. Without a timeout, it gets the advised one if the default is shorter.
+    It replaces a monitor for the same role or interval that is exactly as the agent advises it. Without a timeout, it
+    gets the advised one if the default is shorter.
     """
     return _add(session, "monitor", statement)
 

@@ -63,7 +63,7 @@ def making_room(session: Session, cib: Cib, statement: Statement) -> tuple[Cib, 
     if not isinstance(typed, Monitor) or not isinstance(old := cib.find(typed.id), Primitive):
         return cib, statement
     monitors = _monitors(session, cib)
-    new = monitors.without_advised(old, typed.role, typed.interval, is_new=old.id in session.uncommitted_ids())
+    new = monitors.without_advised(old, typed.role, typed.interval)
     timed = replace(typed, timeout=typed.timeout or monitors.longer_timeout(old, typed.role, typed.interval))
     return apply(cib, (Put(new),)), replace(statement, item=timed)
 
@@ -90,6 +90,16 @@ def _is_edit_without_monitor(session: Session, typed: Primitive) -> bool:
     if not isinstance(old, Primitive) or old.id in session.uncommitted_ids() or old.template != typed.template:
         return False
     return not any(one.name == MONITOR for one in (*old.operations, *typed.operations))
+
+
+def with_losses(said: Message, before: Cib, after: Cib, statement: Statement) -> Message:
+    """The message, which also tells the monitors that have given way to a `monitor` statement."""
+    name = statement.item.id if isinstance(statement.item, Monitor) else ""
+    old, new = before.find(name), after.find(name)
+    if not isinstance(old, Primitive) or not isinstance(new, Primitive):
+        return said
+    lost = (f"that replaces the advised {_text(one)}" for one in old.operations if one not in new.operations)
+    return replace(said, notes=(*said.notes, *lost))
 
 
 def with_notes(said: Message, added: Added) -> Message:

@@ -143,8 +143,10 @@ def _write(session: Session, cib: Cib, secret: str, value: str, edits: tuple[Put
     path, trouble = session.programs.keep_secret(secret, value)
     troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, value, node))]
     if troubles:
-        again = "Not all nodes have the new value. Run the command again when this is mended:"
-        raise Refused("\n".join(("The configuration was not changed:" if edits else again, *troubles)))
+        said = "The configuration was not changed:" if edits else "Nothing was changed:"
+        if not (edits or trouble):
+            said = "This node has the new value, but not all others. Run the command again when this is mended:"
+        raise Refused("\n".join((said, *troubles)))
     return _copied_to_arbiter(session, secret, value) if is_for_arbiter else ()
 
 

@@ -43,7 +43,7 @@ def set_permit(unit: str, *, is_given: bool) -> None:
 
 
 class Permits:
-    """Gives the permits of a resource from before its start until after its stop. /run is in memory: the loop may wait."""
+    """Keeps the permits of a resource from before its start until after its stop. /run never makes the loop wait."""
 
     def __init__(self, keys: Keys) -> None:
         self._lock = threading.Lock()

@@ -258,5 +258,7 @@ def test_a_backup_replaces_none_that_has_more(
 
     file = tmp_path / "backup"
     assert may_replace(without(new), str(file), has_quorum=has_quorum) == (has_quorum and not new)
+    file.touch()
+    assert may_replace(without(new), str(file), has_quorum=has_quorum)
     file.write_text(backup_text(without(old)))
     assert may_replace(without(new), str(file), has_quorum=has_quorum) == is_replaced

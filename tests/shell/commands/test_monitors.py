@@ -149,6 +149,15 @@ def test_neither_the_added_monitor_nor_the_choice_of_none_is_warned_of(tmp_path:
     assert said.warnings == ()
 
 
+def test_the_advised_monitor_gives_way_to_a_later_command_too(tmp_path: Path) -> None:
+    shell = shell_with_agents(tmp_path)
+    shell.run("configure primitive p ocf:t:Plain")
+    said = shell.run("configure monitor p 61s:90s")
+    assert isinstance(said, Message)
+    assert said.notes == (f"that replaces the advised op monitor {PLAIN}",)
+    assert monitors_of(shell) == ["interval=61s timeout=90s"]
+
+
 def test_a_wrong_interval_is_not_replaced_by_the_advised_one() -> None:
     with pytest.raises(Refused, match="soon"):
         Shell().run("configure primitive p ocf:test:Dummy op monitor interval=soon")

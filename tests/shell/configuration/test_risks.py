@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -171,3 +172,34 @@ def test_the_tools_of_pacemaker_object_too() -> None:
 def test_pacemaker_is_not_asked_for_what_it_ignores() -> None:
     assert not risks(Cib(), configuration(DB), is_pacemaker=True)
     assert risks(Cib(), configuration(VMWARE), is_pacemaker=True)
+
+
+def test_only_the_option_async_counts() -> None:
+    assert not objections(Cib(), "primitive it ocf:heartbeat:exportfs params options=rw,sync,mountpoint=/srv/async")
+
+
+@pytest.mark.parametrize("mount", ["device=/dev/sr0 fstype=iso9660", "device=/dev/shm/a fstype=none options=bind"])
+def test_a_mount_that_writes_no_disk_needs_no_fencing(mount: str) -> None:
+    unfenced = "node a\nnode b\nproperty stonith-enabled=false"
+    assert not objections(Cib(), f"{unfenced}\nprimitive it ocf:heartbeat:Filesystem params {mount}")
+
+
+@pytest.mark.parametrize("line", ["configure rollback -2", "configure revert -1"])
+def test_going_back_to_a_stored_one_only_warns(line: str) -> None:
+    session = session_on(MemoryClient(WEB))
+    run_line(session, f"configure {BOX} run_opts=--restart=always meta target-role=Stopped --force")
+    run_line(session, "configure delete it")
+    said = run_line(session, line).outcome
+    assert isinstance(said, Message)
+    assert any("--restart" in one for one in said.warnings)
+    assert session.applied().cib.find("it")
+
+
+@pytest.mark.parametrize("has_run", [True, False])
+def test_what_has_run_on_pacemaker_is_loaded_with_a_warning(tmp_path: Path, *, has_run: bool) -> None:
+    file = tmp_path / "old.crm"
+    file.write_text(f"{BOX} run_opts=--restart=always\n" + ("property dc-version=2.1.5\n" if has_run else ""))
+    session = session_on(MemoryClient(WEB))
+    with suppress(HashellError):
+        run_line(session, f"configure load update {file}")
+    assert (session.applied().cib.find("it") is not None) is has_run

@@ -77,6 +77,14 @@ def test_the_import_ends_with_the_steps_of_the_manual(old):
     assert [*steps][-1][1:] == ("hashell cluster enable", "hashell cluster start")
 
 
+@pytest.mark.parametrize(("disk", "is_dangerous"), [("Filesystem::/dev/sdb1::/srv::ext4", True), ("", False)])
+def test_a_dangerous_setting_is_told_before_the_old_cluster_stops_and_is_then_loaded(old, disk, is_dangerous):
+    (old / "haresources").write_text(f"node1 10.211.55.9/24/eth0 {disk}\n")
+    said, _ = written(old, f"{NODES} --own node1")
+    assert any("may both write its data" in one for one in said.warnings) is is_dangerous
+    assert ("hashell --force configure load update" in said.text) is is_dangerous
+
+
 @pytest.mark.parametrize(
     ("words", "labels"),
     [
