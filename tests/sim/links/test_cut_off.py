@@ -5,47 +5,25 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from hashell.language.lower import read_cib
-from hashelld.cib.edit import Put
 from hashelld.core.consensus.two_node import ISOLATED_WAIT_MS
 from hashelld.core.events import NetworksSeen
 from hashelld.model.cut_off import CutOffFrom, cut_off_from
 from hashelld.model.incident import OUTAGE
 from hashelld.takeover.devices import POWER_OFF_MS
 from hashelld.wire.self_check import Network, Reached
+from tests.sim.links.gateways import REACHED, isolate, see_gateway, with_address
 from tests.sim.machines.network import MESSAGES
-from tests.sim.scenarios.steps import finish, other, say, settled, shots, status_of
+from tests.sim.scenarios.steps import finish, other, say, shots, status_of
 from tests.sim.world import SimWorld
 
 
 pytestmark = pytest.mark.gate
-REACHED = Network(interface="eth1", resources=("vip",), reached={"192.0.2.1": Reached.BY_PING}, has_outside=True)
-
-
-def with_address(nodes: int = 2, more: str = "") -> SimWorld:
-    world = settled(nodes)
-    text = f"primitive vip ocf:heartbeat:IPaddr2 params ip=192.0.2.10 {more} op monitor interval=5s"
-    world.committed(world.dc(), *map(Put, read_cib(text)[0].objects))
-    world.until(lambda: bool(world.active_on("vip")), what="vip runs")
-    world.run(1_000)
-    return world
 
 
 def cut_off(world: SimWorld, name: str, ago_ms: int = 0) -> None:
     since_ms = status_of(world, name).wall_ms - ago_ms
     verdict = CutOffFrom("eth1", ("vip",), "eth1 does not reach 192.0.2.1", since_ms)
     world.daemon(name).take(NetworksSeen(cut_off=(verdict,)))
-
-
-def see_gateway(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.daemon(name).take(NetworksSeen(networks=(REACHED,)))
-    world.run(200)
-
-
-def isolate(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.daemon(name).take(NetworksSeen(networks=(REACHED,), is_isolated=True))
 
 
 def links_in(world: SimWorld) -> list[tuple[str, str]]:

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.ids import Millis
 from hashelld.wire.features import DEFAULT_DELAY
-from tests.sim.links.test_cut_off import isolate, see_gateway, with_address
+from tests.sim.links.gateways import isolate, see_gateway, with_address
 from tests.sim.scenarios.steps import finish, leave, other, say, settled, shots, stand_alone
 from tests.sim.world import SimWorld
 
