@@ -74,7 +74,7 @@ def fenced_standby(lab: Lab) -> None:
     for unit in GUARDED:
         steps.wait_until_said(standby, f"systemctl cat {unit}", "hashell-guard")
     standby.run("sync")
-    server.run(f"hashell --force node fence {standby.name}")
+    server.run(f"hashell --yes node fence {standby.name}")
     lab.wait_for(standby, Power.ON)
     steps.wait_until_whole(lab)
     _assert_boot_started_nothing(standby)
