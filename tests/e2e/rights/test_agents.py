@@ -103,7 +103,7 @@ def test_nothing_that_an_alert_gets_refers_to_a_secret(daemon: Daemon, folder: P
 
 
 def test_only_the_parameters_of_a_resource_refer_to_secrets(daemon: Daemon, folder: Path) -> None:
-    start = "op start timeout=120s op_meta y=secret:bmc"
+    start = "op start timeout=120s op_meta y=secret:bmc op monitor enabled=false"
     text = f"configure primitive a ocf:hashell:Check params command={folder}/agent x=secret:bmc {start}\n"
     daemon.shell("--force", "-f", "-", text=text).ok()
     given = told(folder)

@@ -29,7 +29,7 @@ RESOURCES = f"""
 primitive disk-fs ocf:heartbeat:Filesystem params device=/dev/sdb1 directory=/srv/shared fstype=ext4 \\
     op monitor interval=20s meta target-role=Stopped
 primitive db ocf:heartbeat:pgsql params pgdata={DATA} op monitor interval=20s
-clone db-ha db meta promotable=true target-role=Stopped
+clone db-ha db meta promotable=true hold-lost-primary=true target-role=Stopped
 """
 RECIPE = """#: A database
 #: needs fencing

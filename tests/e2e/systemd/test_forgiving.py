@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from hashelld.io.boot.permits import permit_of
 from tests.labs.hosts.netns import FLOATING, Host
 from tests.labs.hosts.server import UNITS
 from tests.labs.stacks.servers import HashelldLab
@@ -61,17 +62,16 @@ def await_status(lab: HashelldLab, text: str, *words: str, is_there: bool = True
     wait_until(lambda: (text in shown()) is is_there, LIMIT_S, text, 3)
 
 
-@pytest.mark.parametrize(("do", "undo", "text"), [("enable", "disable", "is enabled on"), ("start", "stop", "runs on")])
-def test_a_unit_that_the_standby_would_run_by_itself_is_reported(lab: HashelldLab, do: str, undo: str, text: str):
+def test_a_unit_that_a_person_starts_on_the_standby_in_spite_of_the_guard_is_reported(lab: HashelldLab):
     (standby,) = set(NODES) - running(lab).keys()
-    told = f"app.service {text} {standby}"
-    lab.run(standby, "systemctl", do, "app").ok()
+    told = f"app.service runs on {standby}"
+    lab.run(standby, "sh", "-ec", f"touch {permit_of('app.service')}; systemctl start app").ok()
     await_status(lab, told)
     for line in ("check", "cluster health", "cluster readiness"):
         answer = lab.shell("node1", *line.split())
         assert answer.code or line == "cluster health"
         assert told in " ".join(answer.out.split())
-    lab.run(standby, "systemctl", undo, "app").ok()
+    lab.run(standby, "systemctl", "stop", "app").ok()
     await_status(lab, told, is_there=False)
 
 

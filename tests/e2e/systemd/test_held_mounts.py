@@ -77,7 +77,8 @@ def test_of_a_mount_unit_and_its_bind_mount_the_last_frees_the_disk_and_the_node
         return places(lab, "node2")
 
     lab.run("node2", "mount", "/dev/data", "/srv/data").ok()
-    lab.configure("primitive view systemd:srv-view.mount\nlocation near view inf: node2\n")
+    view = "primitive view systemd:srv-view.mount\nlocation near view inf: node2\n"
+    lab.shell("node1", "--force", "configure", "load", "update", "-", text=view).ok()
     lab.await_idle()
     assert places(lab, "node2") == {"/srv/data", "/srv/view"}
     assert order("stop", "view") == {"/srv/data"}
