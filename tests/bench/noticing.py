@@ -78,7 +78,7 @@ class Bench:
         if case.server is not None:
             self._host.run("sh", "-ec", case.server.setup).ok()
         mark = self._log.stat().st_size
-        self._host.shell("configure", "load", "update", "-", text=f"{line}\n").ok()
+        self._host.shell("--force", "configure", "load", "update", "-", text=f"{line}\n").ok()
         for number in range(1, runs + 1):
             wait_until(partial(self._is_watched, name, mark), LIMIT_S, f"{name} runs, and is monitored", 0.1)
             self._host.shell("--wait", "resource", "cleanup", name).ok()  # Failures in a row would bring pauses.

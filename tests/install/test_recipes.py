@@ -132,10 +132,12 @@ def test_a_pair(system: Debian, memory: Path) -> None:
         type_in(first, "hashell tools install bin crm_mon; bin/crm_mon -1; hashell demo --script failover")
         type_in(first, *STOPPED)
         assert uncontrolled(first) == []
-        for unit in ("valkey-server", "nginx", "apache2", "nfs-server", "drbd"):
+        for unit in ("valkey-server", "nginx", "apache2", "nfs-server"):
             second.run("systemctl", "enable", unit).ok()
-            assert any(unit in text for text in uncontrolled(first)), unit
-            second.run("systemctl", "disable", unit).ok()
+            assert "hashell-guard" in second.run("systemctl", "cat", unit).ok().out, unit
+        assert uncontrolled(first) == []
+        second.run("systemctl", "enable", "drbd").ok()
+        assert any("drbd" in text for text in uncontrolled(first))
 
 
 def _valkey_fails_over(lan: Lan) -> None:

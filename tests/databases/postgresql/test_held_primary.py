@@ -23,9 +23,11 @@ ExecStart={PROGRAMS}/postgres -D ${{PGDATA}}
 KillMode=mixed
 KillSignal=SIGINT
 Restart=always
+BindPaths=/srv
 [Install]
 WantedBy=multi-user.target
 """
+"""With `BindPaths=`, it is not certain that the unit has the same data, so it is not guarded."""
 
 
 @pytest.mark.slow
