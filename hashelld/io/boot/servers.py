@@ -35,7 +35,7 @@ _KNOWN: Final = frozenset((
     "postgres", "postmaster", "postgresql", "pg_ctl", "pg_ctlcluster", "pgsql", "pgsqlms",
     "mysql", "mysqld", "mysqld_safe", "mariadb", "mariadbd", "mariadbd-safe", "galera",
     "apache", "apache2", "apachectl", "apache2ctl", "start_apache2", "httpd",
-    "redis", "redis-server", "valkey-server", "nginx", "nfsserver", "rpc.nfsd", "named", "slapd",
+    "redis", "redis-server", "valkey-server", "nginx", "nfsserver", "nfs-server", "rpc.nfsd", "named", "slapd",
 ))  # fmt: skip
 """The exact names of their programs, agents and units. `mysite` only resembles one."""
 _OF_PROGRAMS: Final = re.compile(r"(?<=..)(server|cluster|site|start|safe|ctl|d)+$")

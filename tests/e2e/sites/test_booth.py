@@ -66,7 +66,7 @@ def test_a_service_follows_its_ticket_and_never_runs_at_both_sites(tmp_path: Pat
 
 
 def test_a_site_that_is_back_before_its_grant_has_expired_waits_for_booth(tmp_path: Path):
-    with Sites(tmp_path, f"ticket = T\n{HANDLER}", SERVICE) as sites:
+    with Sites(tmp_path, f"ticket = T\nacquire-after = 1\n{HANDLER}", SERVICE) as sites:
         before = sites.json(A, "status")["status"]["version"]
         sites.booth(A, "grant", "-w", "T").ok()
         sites.await_places("db", A)

@@ -79,6 +79,11 @@ def test_a_similar_name_proves_nothing(tree: Tree, resource: str, name: str, sta
     assert f"{name}.service" not in tree.guards(resource)
 
 
+def test_a_unit_with_the_exact_name_of_a_server_may_start_it_through_a_shell(tree: Tree) -> None:
+    tree.enable("nfs-server.service", "ExecStart=/bin/sh -c '/usr/sbin/nfsdctl autostart || /usr/sbin/rpc.nfsd'")
+    assert tree.guards("nfsserver nfs_shared_infodir=/srv/nfs/state").keys() == {"nfs-server.service"}
+
+
 def test_a_unit_may_start_what_it_needs_if_the_cluster_keeps_both_on_one_node(tree: Tree) -> None:
     tree.write(f"{PACKAGED}/front.service", "Wants=between.target\nExecStart=/opt/front")
     tree.write(f"{PACKAGED}/between.target", "BindsTo=back.service")
