@@ -98,7 +98,7 @@ def with_losses(said: Message, before: Cib, after: Cib, statement: Statement) ->
     old, new = before.find(name), after.find(name)
     if not isinstance(old, Primitive) or not isinstance(new, Primitive):
         return said
-    lost = (f"that replaces the advised {_text(one)}" for one in old.operations if one not in new.operations)
+    lost = (f"{name} loses the advised {_text(one)}" for one in old.operations if one not in new.operations)
     return replace(said, notes=(*said.notes, *lost))
 
 

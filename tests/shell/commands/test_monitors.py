@@ -154,7 +154,7 @@ def test_the_advised_monitor_gives_way_to_a_later_command_too(tmp_path: Path) ->
     shell.run("configure primitive p ocf:t:Plain")
     said = shell.run("configure monitor p 61s:90s")
     assert isinstance(said, Message)
-    assert said.notes == (f"that replaces the advised op monitor {PLAIN}",)
+    assert said.notes == (f"p loses the advised op monitor {PLAIN}",)
     assert monitors_of(shell) == ["interval=61s timeout=90s"]
 
 
