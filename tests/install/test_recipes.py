@@ -137,7 +137,7 @@ def test_a_pair(system: Debian, memory: Path) -> None:
             assert "hashell-guard" in second.run("systemctl", "cat", unit).ok().out, unit
         assert uncontrolled(first) == []
         second.run("systemctl", "enable", "drbd").ok()
-        assert any("drbd" in text for text in uncontrolled(first))
+        wait_until(lambda: any("drbd" in text for text in uncontrolled(first)), LIMIT_S, "ENABLED for drbd", 1.0)
 
 
 def _valkey_fails_over(lan: Lan) -> None:
