@@ -110,7 +110,8 @@ def test_a_start_that_fails_ends_with_what_the_daemon_has_said_in_it(tmp_path: P
     said = "hashelld: node2 cannot join"
     login.install("journalctl", f'case $* in *--since=@*) printf "%s\\n" "{said}" Failed. ;; esac')
     answer = login.runner.run("node2", service_script(verb))
-    assert (answer.code, answer.err.splitlines()) == (3, ["Job failed.", said])
+    without_hint = answer.err.partition("; ")[0]  # A user who is not root is also told so.
+    assert (answer.code, without_hint.splitlines()) == (3, ["Job failed.", said])
 
 
 @pytest.mark.parametrize(
