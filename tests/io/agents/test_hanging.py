@@ -7,6 +7,7 @@ import os
 import shutil
 from collections.abc import Iterator
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -48,9 +49,18 @@ def processes(journal: Journal) -> Iterator[Processes]:
         yield made
 
 
-def next_ended(processes: Processes, now: int = 0) -> AgentEnded:
+def next_ended(processes: Processes, now: int = 0, step_ms: int = 0) -> AgentEnded:
+    """With `step_ms`, time goes on: a process that is made just after its timeout only ends with the later SIGKILL."""
     found: list[AgentEnded] = []
-    until(lambda: processes.on_time(now) or found.extend(processes.on_ready(now)) or found)
+    times = count(now, step_ms)
+
+    def has_ended() -> bool:
+        at = next(times)
+        processes.on_time(at)
+        found.extend(processes.on_ready(at))
+        return bool(found)
+
+    until(has_ended)
     (ended,) = found
     return ended
 
@@ -81,7 +91,7 @@ def test_the_repeats_of_an_agent_whose_file_hangs_leave_only_a_few_threads(proce
     with leased(agent):
         for run in range(12):
             ended = processes.spawn(0, RunAgent(run=run, argv=(agent,), timeout_ms=TIMEOUT_MS))
-            assert (ended or next_ended(processes, TIMEOUT_MS)).rc is None
+            assert (ended or next_ended(processes, TIMEOUT_MS, step_ms=10)).rc is None
         assert len(set(Path("/proc/self/task").iterdir()) - before) <= 8
     until(lambda: (processes.spawn(0, RunAgent(run=12, argv=(agent,), timeout_ms=1)) or next_ended(processes)).rc == 0)
 
