@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -110,7 +111,7 @@ def test_a_start_that_fails_ends_with_what_the_daemon_has_said_in_it(tmp_path: P
     said = "hashelld: node2 cannot join"
     login.install("journalctl", f'case $* in *--since=@*) printf "%s\\n" "{said}" Failed. ;; esac')
     answer = login.runner.run("node2", service_script(verb))
-    without_hint = answer.err.partition("; ")[0]  # A user who is not root is also told so.
+    without_hint = re.sub(r"; \S+ is not root, and may not use sudo -n \(.*\)$", "", answer.err)
     assert (answer.code, without_hint.splitlines()) == (3, ["Job failed.", said])
 
 
