@@ -83,7 +83,7 @@ def generator_of(guards: Mapping[str, Guard], code: Path) -> str:
 def _settings(unit: str, guard: Guard) -> Iterator[str]:
     yield from ("[Unit]", "Documentation=man:hashell-services(7)")
     if guard.keys:
-        yield f"ConditionPathExists={permit_of(unit)}"
+        yield f"{'Assert' if guard.fails else 'Condition'}PathExists={permit_of(unit)}"
     yield from (f"ConditionPathIsMountPoint={folder.replace('%', '%%')}" for folder in sorted(guard.mounted))
     yield from (f"Wants={other}" for other in sorted(guard.wants))
     if guard.part_of:

@@ -50,6 +50,8 @@ class Guard(msgspec.Struct, omit_defaults=True):
     """A boot no longer starts its sockets and parts, so its own start does."""
     part_of: str = ""
     """A socket stops with its service. Otherwise it would fail when a client connects."""
+    fails: bool = False
+    """Without its permit, its start fails. A script would take a skipped mount for done, and copy an empty folder."""
 
 
 def guards_of(
@@ -76,7 +78,7 @@ def guards_of(
         _add_parts(guards, units, own, started)
         _add_needed(guards, units, own, guarding.together)
         _add_triggers(guards, among, started)
-        _add_users_of_mounts(guards, units, among)
+        _add_users_of_mounts(guards, units, among, started)
     return guards
 
 
@@ -128,7 +130,9 @@ def _add_triggers(guards: dict[str, Guard], among: Sequence[Unit], started: Cont
                 guards[unit.name].part_of = unit.triggered
 
 
-def _add_users_of_mounts(guards: dict[str, Guard], units: Units, among: Sequence[Unit]) -> None:
+def _add_users_of_mounts(
+    guards: dict[str, Guard], units: Units, among: Sequence[Unit], started: Container[str]
+) -> None:
     """systemd starts what a skipped mount requires, and what requires it. fsck would damage a disk in use."""
     mounts = [name for name in guards if name.endswith(".mount")]
     if not mounts:
@@ -140,6 +144,8 @@ def _add_users_of_mounts(guards: dict[str, Guard], units: Units, among: Sequence
         if unit.line and unit.line.has_automount:
             guards.setdefault(f"{name.removesuffix('.mount')}.automount", Guard(set(keys)))
     users = _users_of_mounts(among)
+    for name in mounts:  # A failed mount would fail the part of the boot that needs it.
+        guards[name].fails = not any(one in started for one in (name, *users.get(name, ())))
     for name in mounts:
         for user in users.get(name, ()):
             if user.endswith(".mount") and user not in mounts:

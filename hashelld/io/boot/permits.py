@@ -15,8 +15,6 @@ from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Agent
 
 
-_PERMIT: Final = "/run/hashell-guard.touch-this-to-start."
-"""systemd shows the path for a skipped start, so it says what to do. No folder has to exist for it."""
 _NAME_LENGTH: Final = 200
 
 Keys = Mapping[str, frozenset[str]]
@@ -25,12 +23,16 @@ Keys = Mapping[str, frozenset[str]]
 
 def can_permit() -> bool:
     """Does systemd run, and may this process make permits? A generator may exist even if /etc is read-only now."""
-    return Path(SYSTEMD_RUNS).exists() and os.access(Path(_PERMIT).parent, os.W_OK)
+    return os.access(SYSTEMD_RUNS, os.W_OK)
 
 
 def permit_of(unit: str) -> Path:
-    """The file that lets a guarded unit start."""
-    return Path(_PERMIT + unit.replace("\\", "_")[:_NAME_LENGTH])
+    """The file that lets a guarded unit start. systemd shows its name for a skipped start, so that says what to do.
+
+    Its folder exists even while the cluster is dead, and a hardened daemon must be able to write its drop-ins there.
+    """
+    name = unit.replace("\\", "_")[:_NAME_LENGTH]
+    return Path(SYSTEMD_RUNS, f"hashell-guard.{name}.touch-this-to-start")
 
 
 def set_permit(unit: str, *, is_given: bool) -> None:

@@ -131,6 +131,42 @@ def test_a_node_whose_etc_has_become_read_only_still_takes_over(lab: HashelldLab
     sh(lab, "node1", "umount --lazy /etc/systemd")
 
 
+def test_a_daemon_that_may_write_only_what_it_needed_before_still_takes_over(lab: HashelldLab) -> None:
+    paths = "/var/lib/hashell /run/hashell /run/systemd/system /tmp"
+    lab["node1"].write(
+        f"{UNITS}/hashelld.service.d/strict.conf", f"[Service]\nProtectSystem=strict\nReadWritePaths={paths}\n"
+    )
+    lab["node1"].write(f"{UNITS}/lone.service", SERVER.format("lone"))
+    lab.configure("primitive lone systemd:lone meta target-role=Stopped\nlocation there lone -inf: node2\n")
+    wait_until(lambda: "hashell-guard" in sh(lab, "node1", "systemctl cat lone"), LIMIT_S, "the guard", 0.2)
+    sh(lab, "node1", "systemctl daemon-reload; systemctl restart hashelld")
+    lab.await_idle()
+    try:
+        lab.shell("node2", "resource", "start", "lone", "--wait").ok()
+        assert active(lab, "node1", "lone") == ["lone"]
+    finally:
+        lab.shell("node2", "--force", "--wait", "configure", "delete", "there", "lone").ok()
+        sh(
+            lab,
+            "node1",
+            f"rm {UNITS}/hashelld.service.d/strict.conf; systemctl daemon-reload; systemctl restart hashelld",
+        )
+        lab.await_idle()
+
+
+def test_a_script_learns_that_its_mount_of_the_disk_was_refused(lab: HashelldLab) -> None:
+    sh(lab, "node1", "truncate -s 1M /srv/disk.img")
+    lab["node1"].write(f"{UNITS}/mnt-backup.mount", "[Mount]\nWhat=/srv/disk.img\nWhere=/mnt/backup\n")
+    lab.configure(
+        "primitive cold ocf:heartbeat:Filesystem params device=/srv/disk.img directory=/srv/cold fstype=ext4 "
+        "meta target-role=Stopped\n"
+    )
+    wait_until(lambda: "hashell-guard" in sh(lab, "node1", "systemctl cat mnt-backup.mount"), LIMIT_S, "the guard", 0.2)
+    ran = lab.run("node1", "systemctl", "start", "mnt-backup.mount")
+    lab.shell("node2", "--force", "--wait", "configure", "delete", "cold").ok()
+    assert (ran.code, "Assertion failed" in ran.err) == (1, True)
+
+
 def test_maintenance_lifts_the_guard_but_not_for_a_boot(lab: HashelldLab) -> None:
     lab.shell("node1", "maintenance", "on").ok()
     assert starts_by_hand(lab, "node1")
@@ -152,4 +188,9 @@ def test_unmanage_and_a_delete_lift_the_guard_for_good(lab: HashelldLab) -> None
     lab.shell("node1", "configure", "delete", "home", "web", "app", "disk").ok()
     assert starts_by_hand(lab, "node1")
     await_guard(lab, "node1", is_guarded=False)
-    wait_until(lambda: sh(lab, "node1", f"ls {GENERATOR} /run/hashell-guard.* || true") == "", LIMIT_S, "no file", 0.2)
+    wait_until(
+        lambda: sh(lab, "node1", f"ls {GENERATOR} /run/systemd/system/hashell-guard.* || true") == "",
+        LIMIT_S,
+        "no file",
+        0.2,
+    )

@@ -193,6 +193,15 @@ def test_what_requires_the_mount_is_skipped_with_it(tree: Tree, unit: str, text:
     assert tree.guards(FS).get(unit) == (Guard(mounted={"/var/lib/shared"}) if waits else None)
 
 
+@pytest.mark.parametrize(
+    ("options", "is_required", "fails"), [("noauto", False, True), ("defaults", False, False), ("noauto", True, False)]
+)
+def test_only_a_mount_that_no_boot_needs_fails_aloud(tree: Tree, options: str, *, is_required: bool, fails: bool):
+    tree.write("/etc/fstab", f"/dev/sdb1 /mnt ext4 {options}\n")
+    tree.enable("a.service", "RequiresMountsFor=/mnt" if is_required else "")
+    assert tree.guards(FS)["mnt.mount"].fails is fails
+
+
 def test_so_is_what_requires_a_mount_that_requires_it(tree: Tree) -> None:
     tree.write("/etc/fstab", "/dev/sdb1 /var/lib/shared ext4 noauto\n/var/lib/shared/www /srv/www none bind\n")
     tree.enable("web.service", "WorkingDirectory=/srv/www")
@@ -240,7 +249,7 @@ def test_the_generator_takes_any_name_and_does_nothing_once_hashell_is_gone(tmp_
 
     made = generated("installed")
     assert made[f"{unit}.d"].endswith(
-        "ConditionPathExists=/run/hashell-guard.touch-this-to-start.srv-my_x2ddata.mount\n"
+        "ConditionPathExists=/run/systemd/system/hashell-guard.srv-my_x2ddata.mount.touch-this-to-start\n"
     )
     assert made["a@$b.service.d"].endswith("ConditionPathIsMountPoint=/srv/100%% it's\n")
     code.unlink()
