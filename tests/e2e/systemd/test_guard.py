@@ -69,9 +69,9 @@ def active(lab: HashelldLab, node: str, *units: str) -> list[str]:
     return [unit for unit, state in zip(units, states, strict=True) if state != "inactive"]
 
 
-def await_guard(lab: HashelldLab, node: str, *, is_guarded: bool) -> None:
+def await_guard(lab: HashelldLab, node: str, unit: str = "app", *, is_guarded: bool) -> None:
     def holds() -> bool:
-        return ("hashell-guard" in sh(lab, node, "systemctl show -p DropInPaths app")) is is_guarded
+        return ("hashell-guard" in sh(lab, node, f"systemctl show -p DropInPaths {unit}")) is is_guarded
 
     wait_until(holds, LIMIT_S, f"the guard of {node}", 0.2)
 
@@ -138,7 +138,7 @@ def test_a_daemon_that_may_write_only_what_it_needed_before_still_takes_over(lab
     )
     lab["node1"].write(f"{UNITS}/lone.service", SERVER.format("lone"))
     lab.configure("primitive lone systemd:lone meta target-role=Stopped\nlocation there lone -inf: node2\n")
-    wait_until(lambda: "hashell-guard" in sh(lab, "node1", "systemctl cat lone"), LIMIT_S, "the guard", 0.2)
+    await_guard(lab, "node1", "lone", is_guarded=True)
     sh(lab, "node1", "systemctl daemon-reload; systemctl restart hashelld")
     lab.await_idle()
     try:
@@ -161,7 +161,7 @@ def test_a_script_learns_that_its_mount_of_the_disk_was_refused(lab: HashelldLab
         "primitive cold ocf:heartbeat:Filesystem params device=/srv/disk.img directory=/srv/cold fstype=ext4 "
         "meta target-role=Stopped\n"
     )
-    wait_until(lambda: "hashell-guard" in sh(lab, "node1", "systemctl cat mnt-backup.mount"), LIMIT_S, "the guard", 0.2)
+    await_guard(lab, "node1", "mnt-backup.mount", is_guarded=True)
     ran = lab.run("node1", "systemctl", "start", "mnt-backup.mount")
     lab.shell("node2", "--force", "--wait", "configure", "delete", "cold").ok()
     assert (ran.code, "Assertion failed" in ran.err) == (1, True)
