@@ -58,6 +58,8 @@ class Running(msgspec.Struct, Generic[S], kw_only=True):
     """It may replace `secret:NAME` by a value: that is its purpose, or it goes back to an earlier configuration."""
     restores: bool = False
     """It brings back what a cluster has had: its dangerous settings count as stored."""
+    is_answered: bool = False
+    """The user has answered a question, so what the command has read of the cluster may be old."""
     has_waited: bool = False
     """Has it waited until the cluster had carried out its change?"""
     stages: tuple[Stage, ...] = ()

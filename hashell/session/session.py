@@ -107,6 +107,16 @@ class Session:
         """Drop cached data, so that the next command asks the cluster again."""
         self._applied = self._status = None
 
+    @contextmanager
+    def afresh(self) -> Iterator[None]:
+        """See the cluster as it is now, for a while. The command keeps what it has read: its edits build on that."""
+        before = self._applied, self._status
+        self.forget()
+        try:
+            yield
+        finally:
+            self._applied, self._status = before
+
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """Send a request to the cluster. A change is repeated while there is no DC for a short time.
 
@@ -405,6 +415,7 @@ class Session:
             raise Refused(f"{question} Nothing was done. To confirm, add --yes.", code="not-confirmed")
         if not self._ask_user(question):
             raise Refused("Nothing was done.")
+        self.running.is_answered = True
 
     # The draft.
 

@@ -3,6 +3,7 @@
 With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
 nowhere, and the command's message then says what the cluster does, and what keeps it from the command's goals.
 A change that would get a node fenced, or start an address that another machine has, needs a confirmation everywhere.
+If the plan has become worse while a question was open, the user is asked again.
 """
 
 from __future__ import annotations
@@ -62,14 +63,17 @@ class Gate:
         from hashell.configuration.gate.fencing import to_confirm
 
         fencing, question = to_confirm(session, intent, self._ask_network(session, intent)), intent.question
+        found = None
         if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
             self._is_told = intent.is_whole
-            question = self._look(session, view, intent)
+            found, question = self._look(session, view, intent)
         if fencing and fencing != self._agreed:
             question = f"{fencing} {question or 'Do it anyway?'}"
         if question:
             session.confirm(question)
         self._agreed = fencing
+        while found is not None and session.running.is_answered:
+            found = self._ask_again(session, intent, found)
         self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
         if self.settings and session.options.wait and session.client.has_cluster:
             session.running.before = session.running.before or session.status()
@@ -85,8 +89,8 @@ class Gate:
         harmful = (one for one in taken if one.is_harmful and not session.is_in_procedure)
         return " ".join(f"{capitalized(one.text)}." for one in harmful)
 
-    def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
-        """Note a change, and return the question about it. If nobody is asked, the shell does not plan before it."""
+    def _look(self, session: Session, view: ClusterView, intent: Intent) -> tuple[Forecast | None, str]:
+        """Note a change, and return its forecast and the question. If nobody is asked, the shell does not plan yet."""
         from hashell.planning.forecast.forecasts import forecast_of_dc
 
         seen, found = (view, session.status(), intent, session.running.meant_to_stop), None
@@ -102,14 +106,37 @@ class Gate:
         if self._seen is None:
             self._seen, self._forecast = seen, found
         if found is None or not is_asked:
-            return intent.question
+            return None, intent.question
         from hashell.configuration.gate.cautions import dangers
         from hashell.configuration.gate.sentences import loss_question, moves_by_restart
         from hashell.planning.forecast.renames import restarts_by_renames
 
         sentences = (f"{capitalized(text)}." for text in dangers(found))
         restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
-        return loss_question(found, (*moves_by_restart(found, intent), *restarts, *sentences), intent.question)
+        return found, loss_question(found, (*moves_by_restart(found, intent), *restarts, *sentences), intent.question)
+
+    def _ask_again(self, session: Session, intent: Intent, agreed: Forecast) -> Forecast | None:
+        """After an answer: plan anew, and ask if that is worse than what the user has agreed to. Returns the plan."""
+        from hashell.configuration.gate.fencing import to_confirm
+        from hashell.configuration.gate.sentences import question_about_worse
+        from hashell.planning.forecast.forecasts import forecast_of_dc
+        from hashell.planning.forecast.harms import harms
+
+        session.running.is_answered = False
+        with session.afresh():
+            if (view := _view(session)) is None or session.status().unplanned is not None:
+                return None
+            seen = (view, session.status(), intent, session.running.meant_to_stop)
+            found = forecast_of_dc(session, view, intent) or self._foresee(session, *seen)
+            fencing = to_confirm(session, intent)
+        if found is None:
+            return None
+        if self._forecast is agreed:
+            self._seen, self._forecast = seen, found
+        if harms(found.planned) - harms(agreed.planned) or fencing not in self._agreed:
+            session.confirm(question_about_worse(found, fencing))
+            self._agreed = fencing or self._agreed
+        return found
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:
         """The outcome of the command, with what the cluster does because of it."""

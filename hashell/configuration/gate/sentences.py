@@ -91,9 +91,15 @@ def _effect(session: Session, intent: Intent, found: Forecast, planned: Planned)
     return f"{told} {'Now' if session.running.has_waited else 'Then'} {lost}" if lost else told
 
 
-def would(planned: Planned) -> str:
+def question_about_worse(found: Forecast, fencing: str) -> str:
+    """The question about a plan that has become worse since the last one. `fencing` is a warning, or empty."""
+    parts = ("The cluster has changed since the question.", fencing, would(found.planned, groups_of(found)))
+    return f"{' '.join(filter(None, parts))} Do it anyway?"
+
+
+def would(planned: Planned, groups: Groups = ()) -> str:
     """What the cluster would do; empty if nothing."""
-    told = f"The cluster would: {actions(planned.changes)}. {losses(planned, 'would')}"
+    told = f"The cluster would: {actions(planned.changes, groups)}. {losses(planned, 'would', groups)}"
     return told.rstrip() if planned.changes else ""
 
 
