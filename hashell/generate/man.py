@@ -125,7 +125,8 @@ On a terminal, hashell asks for confirmation if a change would leave a running s
 promoted instance, if a rename would restart it, or if a plain `failback` would move several. `--yes` skips the
 question. `resource stop web` asks only if other services would stop with web. These questions are never asked in
 scripts, pipes, `--file`, the HTTP API, or compatibility commands such as `crm` and `pcs`. But there, too, a change for
-which hashelld would fence a node needs a confirmation or `--force`.
+which hashelld would fence a node needs a confirmation or `--force`. If the plan becomes worse while a question is open,
+you are asked again.
 
 What leaves a stopped or unmanaged group or clone stays stopped or unmanaged, except on Pacemaker.
 

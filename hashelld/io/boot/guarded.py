@@ -145,12 +145,20 @@ def _add_users_of_mounts(
             guards.setdefault(f"{name.removesuffix('.mount')}.automount", Guard(set(keys)))
     users = _users_of_mounts(among)
     for name in mounts:  # A failed mount would fail the part of the boot that needs it.
-        guards[name].fails = not any(one in started for one in (name, *users.get(name, ())))
+        guards[name].fails = not any(one in started for one in _with_users(name, users))
     for name in mounts:
         for user in users.get(name, ()):
             if user.endswith(".mount") and user not in mounts:
                 mounts.append(user)
             guards.setdefault(user, Guard()).mounted.add(path_of_unit(name))
+
+
+def _with_users(name: str, users: Mapping[str, list[str]]) -> list[str]:
+    """A unit and those that require it, at any depth."""
+    found = [name]
+    for one in found:
+        found += [user for user in users.get(one, ()) if user not in found]
+    return found
 
 
 def _users_of_mounts(among: Sequence[Unit]) -> Mapping[str, list[str]]:

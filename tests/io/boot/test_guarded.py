@@ -202,6 +202,12 @@ def test_only_a_mount_that_no_boot_needs_fails_aloud(tree: Tree, options: str, *
     assert tree.guards(FS)["mnt.mount"].fails is fails
 
 
+def test_a_mount_that_a_boot_needs_through_a_bind_mount_does_not_fail(tree: Tree) -> None:
+    tree.write("/etc/fstab", "/dev/sdb1 /mnt ext4 noauto\n/mnt/www /srv/www none bind,noauto\n")
+    tree.enable("web.service", "WorkingDirectory=/srv/www")
+    assert not tree.guards(FS)["mnt.mount"].fails
+
+
 def test_so_is_what_requires_a_mount_that_requires_it(tree: Tree) -> None:
     tree.write("/etc/fstab", "/dev/sdb1 /var/lib/shared ext4 noauto\n/var/lib/shared/www /srv/www none bind\n")
     tree.enable("web.service", "WorkingDirectory=/srv/www")
