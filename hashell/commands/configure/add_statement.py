@@ -11,6 +11,7 @@ from hashell.commands.configure import typed_monitors
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.redefinition import redefined
+from hashell.editing.change import group_add
 from hashell.editing.containing import following
 from hashell.editing.new_names import agreeing
 from hashell.editing.setting import unset_property
@@ -27,6 +28,7 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Properties, key_of
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import properties
+from hashelld.cib.references import children_of
 from hashelld.model.options import meta_attribute, operation_attribute
 from hashelld.model.resource import value_of
 from hashelld.model.secrecy.names import STARS
@@ -34,8 +36,11 @@ from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import stated
 
 
-def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> Outcome:
-    """Put into the draft what a statement says, given by its keyword and the rest of the line."""
+def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, group: str = "") -> Outcome:
+    """Put into the draft what a statement says, given by its keyword and the rest of the line.
+
+    A primitive joins `group` in the same change, so that it never starts on another node.
+    """
     names = rest.split()
     if keyword in DEFAULT_SETS and all(name.startswith("-") and "=" not in name for name in names):
         return _taken_out(session, keyword, tuple(name[1:] for name in names))
@@ -65,6 +70,9 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
         edits, left_out = edits if agreed == after else difference(base, agreed), (*left_out, *overruled)
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
     done = _done(session, keyword, statements, edits, is_again=bool(again))
+    if group:
+        edits += _joining(apply(base, edits), group, statements[0].objects[0].id)
+        done = f"{done.removesuffix('.')}, as a member of {group}."
     more_edits = following(session.draft.cib, edits)
     before = session.draft.cib
     said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
@@ -74,6 +82,11 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
         typed_monitors.with_notes(said, added),
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),
     )
+
+
+def _joining(cib: Cib, group: str, name: str) -> tuple[Edit, ...]:
+    """A line that is typed again in a draft finds its primitive in the group."""
+    return () if name in children_of(cib.find(group)) else attempt(lambda: group_add(cib, group, (name,)))
 
 
 def _done(

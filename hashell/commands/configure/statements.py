@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from hashell.configuration.changes import CONFIGURE
-from hashell.grammar.kinds import Rest
+from hashell.grammar.kinds import Kind, Rest, group_candidates
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
 from hashell.session.session import Session
@@ -13,6 +15,11 @@ from hashelld.cib.properties import properties
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.resource import pairs_of
+
+
+IntoGroup = Annotated[
+    str, Kind(name="group", help="add it at the end of this group", offer=group_candidates, is_known_only=True)
+]
 
 
 @command(
@@ -39,22 +46,26 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
     examples=(
         "configure primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9 op monitor interval=10s",
         "configure primitive web @web-template params port=8080",
+        "configure primitive report systemd:report.timer --group apps",
         "configure primitive fence1 stonith:fence_ipmilan params ip=10.0.0.8 username=ha password=secret:bmc1",
     ),
     in_web=True,
 )
-def configure_primitive(session: Session, statement: Rest) -> Outcome:
+def configure_primitive(session: Session, statement: Rest, *, group: IntoGroup = "") -> Outcome:
     """Define a resource.
 
     An agent starts, stops and monitors it. If neither the statement nor its template has a recurring monitor, it gets
     the one that the agent advises, and another for the promoted role if the agent can promote. For none, write
     `op monitor enabled=false`.
 
+    A new resource starts at once, on any node. With --group, it starts only on the node of that group, after the other
+    members.
+
     A parameter with the value secret:NAME is read from the file /etc/hashell/secrets/NAME on the node that runs the
     agent. The file has one line and mode 0600, and is the same on every node; `resource secret` creates it. In meta
     attributes, attributes of nodes and alerts, secret:NAME is plain text.
     """
-    return _add(session, "primitive", statement)
+    return _add(session, "primitive", statement, group)
 
 
 @command(
@@ -378,11 +389,11 @@ def configure_op_defaults(session: Session, statement: Rest = "") -> Outcome:
     return _add(session, OP_DEFAULTS, statement) if statement else _options(session, OP_DEFAULTS, OPERATION_ATTRIBUTES)
 
 
-def _add(session: Session, keyword: str, rest: str) -> Outcome:
+def _add(session: Session, keyword: str, rest: str, group: str = "") -> Outcome:
     """The language is imported for those who say something in it: help does without."""
     from hashell.commands.configure.add_statement import add
 
-    return add(session, keyword, rest)
+    return add(session, keyword, rest, group=group)
 
 
 def _options(session: Session, kind: str, known: tuple[Option, ...]) -> Outcome:

@@ -181,7 +181,7 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
     is_value = parameter is not None and ((parameter.is_option and not parameter.kind.is_flag) or parameter.kind.is_raw)
     if parameter is None or (partial.startswith("--") and not is_value):
         return narrowed(_options(command, given, texts, scope), partial, decorate)
-    if command.takes_rest and command.level == "configure":
+    if command.takes_rest and command.level == "configure" and not is_value:
         from hashell.grammar.completion.statements import STATEMENTS
 
         offers = list(STATEMENTS[command.name](scope, texts))
