@@ -44,6 +44,7 @@ _CA_FILE: Final = "{system.ca_file}"
 _OF_DEVICE: Final = (
     "pcmk_delay_base=node1:15s pcmk_monitor_timeout=60s op monitor interval=60s timeout=60s meta failure-timeout=10min"
 )
+_DISK: Final = "device=/dev/disk/by-id/wwn-0x6001"
 _RACE: Final = "The delay lets node1 win if two nodes fence each other"
 _TEST: Final = (
     "Test it. Only `cluster crash-test fence node2`, a real reboot, proves the right to switch",
@@ -122,14 +123,15 @@ TOPICS: Final = (
         name="services",
         summary="Put a service under the control of the cluster.",
         synonyms="resources systemd unit recipe agent create",
-        text="A resource is what the cluster starts, monitors and moves. A recipe adds all resources of a service.",
+        text="A recipe adds the resources of a service. The cluster starts and monitors them.",
         steps=(
             ("See the recipes, and what one of them needs", "script list", "script show service"),
             ("Add a systemd unit with its own address", "script run service id=shop unit=nginx ip=192.0.2.10"),
             ("Or read about an agent, and define a resource with it", "ra info ocf:hashell:Dummy",
              "configure primitive test ocf:hashell:Dummy op monitor interval=10s"),
             ("Look at it, and delete it", "describe test", "configure delete test"),
-            ("For other kinds of services, see", "help containers", "help guests", "help cron", "help servers"),
+            ("For other kinds of services, see", "help disks", "help containers", "help guests", "help cron",
+             "help servers"),
         ),
         manual="hashell-services",
     ),
@@ -174,12 +176,26 @@ TOPICS: Final = (
         "Persistent=false, or a move repeats the job.",
         steps=(
             ("Add the timer to the group of the service",
-             "configure primitive backup systemd:backup.timer op monitor interval=60s",
-             "configure modgroup apps add backup"),
+             "configure primitive backup systemd:backup.timer op monitor interval=60s --group apps"),
             ("Or let the cluster link a crontab into /etc/cron.d",
              "configure primitive jobs ocf:heartbeat:symlink params link=/etc/cron.d/shop target=/etc/shop/crontab "
-             "op monitor interval=60s", "configure modgroup apps add jobs"),
+             "op monitor interval=60s --group apps"),
             ("For the cluster's own timers, such as deadtime, see", "help cluster reconfigure"),
+        ),
+        manual="hashell-services",
+    ),
+    Topic(
+        name="disks",
+        summary="Run a service on a shared disk, also with LVM.",
+        synonyms="shared-disk lvm volume-group bind-mount",
+        text="Configure fencing first. Stop the unit on all nodes, and move its data to the disk.",
+        steps=(
+            ("Add the disk, an address and the unit as one group",
+             f"script run shared-disk id=shop {_DISK} directory=/var/lib/mysql ip=192.0.2.10 unit=mariadb"),
+            ("Add a bind mount or another unit with --group, so that it starts only there",
+             "configure primitive mail systemd:postfix --group shop"),
+            ("With LVM, this agent comes first in the group; the manual has all steps",
+             "ra info ocf:heartbeat:LVM-activate"),
         ),
         manual="hashell-services",
     ),
@@ -190,11 +206,12 @@ TOPICS: Final = (
         text="Most servers only need their systemd unit, in a group after their disk and address. The agents below "
         "come with {package resource-agents}.",
         steps=(
-            ("Samba: set sync always = yes in smb.conf, or a power cut loses files that clients have closed. Then add "
-             "its unit, and keep the shares and /var/lib/samba on a shared disk",
-             "script run service id=files unit={system.samba_unit} ip=192.0.2.10"),
+            ("Samba: set sync always = yes in smb.conf, or a power cut loses files that clients have closed. Put "
+             "the shares, `private dir` and `state directory` on a shared disk, and add it",
+             f"script run shared-disk id=files {_DISK} directory=/srv/files ip=192.0.2.10 "
+             "unit={system.samba_unit}"),
             ("MySQL or MariaDB: replicate with Galera, or run one server on a shared disk", "script show galera",
-             "ra info ocf:heartbeat:mysql"),
+             "help disks"),
             ("A DHCP server", "ra info ocf:heartbeat:dhcpd"),
             ("A route, or a VLAN interface", "ra info ocf:heartbeat:Route", "ra info ocf:heartbeat:iface-vlan"),
         ),
@@ -203,12 +220,13 @@ TOPICS: Final = (
     Topic(
         name="addresses",
         summary="Add an IP address that moves with a service.",
-        synonyms="ip vip floating-ip floating-address ip-address",
+        synonyms="ip vip floating-ip floating-address ip-address change-ip change-ip-address change-address",
         text="A floating address is a resource. It is on one node at a time, and clients use it to reach the service.",
         steps=(
-            ("Add the address", "script run virtual-ip id=web-ip ip=192.0.2.10"),
-            ("Keep it on the node of the service", "configure colocation ip-with-web inf: web-ip web"),
-            ("Change it", "resource param web-ip set ip 192.0.2.11"),
+            ("Add an address by itself", "script run virtual-ip id=web-ip ip=192.0.2.10"),
+            ("Or add one to the group of a service",
+             "configure primitive apps-ip ocf:hashell:Address params ip=192.0.2.12 --group apps"),
+            ("Change an address", "resource param web-ip set ip 192.0.2.11"),
             ("To change the addresses of the nodes themselves, see", "help cluster reconfigure"),
         ),
         manual="hashell-addresses",
@@ -389,6 +407,29 @@ TOPICS: Final = (
             ("Stop and remove the node, and add it under its new name", "help cluster remove", "help cluster add"),
         ),
         manual="hashell-nodes",
+    ),
+    Topic(
+        name="security",
+        summary="Limit users, audit changes, and replace the key.",
+        synonyms="read-only read-only-user audit audit-log rotate-key replace-key new-key cluster-key",
+        text="For read-only access, add a user to the Unix group hashell-monitor on each node. Root and the group "
+        "haclient may do everything, unless ACLs are enabled.",
+        steps=(
+            ("To let a user change only some things, see", "help configure role"),
+            ("Audit who has changed what, and when", "history log"),
+        ),
+        manual="hashell-security",
+    ),
+    Topic(
+        name="uninstall",
+        summary="Take a service, a node or hashell itself away.",
+        synonyms="remove-hashell purge decommission",
+        text="Remove the package last, on one node at a time. That stops the resources that the cluster still manages.",
+        steps=(
+            ("For a service, a node, and the programs of `tools install`, see", "help configure delete",
+             "help cluster remove", "help tools remove"),
+        ),
+        manual="hashell-install",
     ),
     Topic(
         name="tab",

@@ -66,7 +66,7 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.
             is_forced = line.startswith(("script run", "resource param", "configure primitive"))
-            is_forced &= "ocf:hashell:" not in line
+            is_forced &= "ocf:hashell:Dummy" not in line
             force = " --force" if is_forced else ""
             run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + force)
 
@@ -97,6 +97,17 @@ def test_the_examples_fit_the_real_agents():
         ("cron", "Persistent=false"),
         ("timers", "help cluster reconfigure"),
         ("samba", "unit=smbd"),
+        ("samba", "script run shared-disk"),
+        ("samba", "sync always = yes"),
+        ("lvm", "ocf:heartbeat:LVM-activate"),
+        ("shared disk", "--group"),
+        ("rotate key", "man hashell-security"),
+        ("read-only", "hashell-monitor"),
+        ("audit", "history log"),
+        ("uninstall", "Remove the package"),
+        ("remove hashell", "man hashell-install"),
+        ("change ip address", "cluster reconfigure"),
+        ("change ip address", "resource param"),
         ("mysql", "script show galera"),
         ("route", "ocf:heartbeat:Route"),
         ("vlan", "ocf:heartbeat:iface-vlan"),
