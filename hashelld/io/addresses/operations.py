@@ -367,7 +367,7 @@ class Operation:
         if announcements and link.is_ethernet:
             self._announce(link, held.address)
             repeats = _repeat(held, announcements - 1)
-            if held.wanted.is_background:
+            if held.wanted.is_background and announcements > 1:  # A single refresh must not replace those of a start.
                 self.rest = repeats
             else:
                 yield from repeats

@@ -222,6 +222,19 @@ def test_a_start_that_times_out_is_followed_by_a_stop(network: Network):
     assert not host.has("10.211.56.25")
 
 
+def test_the_refresh_of_the_first_monitor_does_not_end_the_announcements_of_the_start(network: Network):
+    address, wrong, neighbour = "10.211.56.26", "02:00:00:00:00:99", network["node2"].namespace
+    text = (
+        f"primitive long ocf:hashell:Address params ip={address} arp_count=9999 arp_count_refresh=1"
+        " op monitor interval=1h\nlocation only long inf: node1\n"
+    )
+    network["node1"].shell("--wait", "configure", "load", "update", "-", text=text).ok()
+    let_pass(1)
+    ip(neighbour, f"neighbour replace {address} lladdr {wrong} dev eth1 nud stale")
+    wait_until(lambda: wrong not in ip(neighbour, f"neighbour show {address}"), 20, "another announcement")
+    network["node1"].shell("--force", "--wait", "configure", "delete", "long").ok()
+
+
 def test_the_shell_calls_the_agent_as_a_program(network: Network):
     await_only(network, "node1")
     assert "watch_link" in network["node1"].shell("ra", "info", "Address").ok().out
