@@ -22,7 +22,7 @@ _TOKEN_MS, _TOKEN_COEFFICIENT_MS, _CONSENSUS_FACTOR = 3_000, 650, 1.2
 """The defaults of corosync 3."""
 _ALL_LINKS: Final = "all links are used at the same time"
 _TRANSPORT: Final = (
-    *("transport", "ip_version", "netmtu", "rrp_mode", "block_unlisted_ips", "ip_dscp", "broadcast", "ttl"),
+    *("transport", "ip_version", "netmtu", "rrp_mode", "block_unlisted_ips", "broadcast", "ttl"),
     *("mcastaddr", "ringnumber", "linknumber"),
 )
 _KEYS: Final = (
@@ -144,6 +144,7 @@ def _rest(top: Section) -> None:
     totem = top.first("totem")
     text = "Proxmox VE writes this. If this is its cluster, do not stop corosync: /etc/pve and its own HA need it"
     totem.notice("config_version", text)
+    totem.notice("ip_dscp", "hashelld does not mark its packets: let the network prefer them by their port")
     totem.ignore(NEW_KEY, *_KEYS)
     totem.ignore("hashelld has its own identifiers for the cluster and its versions", "version", "cluster_uuid")
     totem.ignore("nodes are known by their names", "nodeid", "clear_node_high_bit")
@@ -152,6 +153,7 @@ def _rest(top: Section) -> None:
     watchdog = top.first("resources")
     if watchdog.get("watchdog_device") not in ("", "off"):
         watchdog.notice("watchdog_device", "to have the node reset when its daemon hangs, set up hashelld's watchdog")
+    watchdog.notice("system", "load and memory are not watched: use a health agent, such as ocf:pacemaker:SysInfo")
     top.ignore("this concerns corosync's own process", "resources")
     for section, text in _NO_COUNTERPART.items():
         top.notice(section, text)

@@ -59,6 +59,8 @@ class Membership(msgspec.Struct, kw_only=True):
     port: int = DEFAULT_PORT
     pause_ms: int = 0
     """The old cluster gave a node up after so long a silence."""
+    initdead_ms: int = 0
+    """At its start, it waited so long for the other nodes."""
     watchdog: dict[str, object] = {}
     """The table of that name."""
     two_node: bool = False
@@ -194,7 +196,7 @@ def toml_of(membership: Membership, own: str) -> str:
         folder=Path(DEFAULT_DIR),
         own=own,
         settings={
-            "cluster": tolerating(membership.pause_ms).settings,
+            "cluster": tolerating(membership.pause_ms, membership.initdead_ms).settings,
             "quorum": _quorum(membership),
             "watchdog": membership.watchdog,
         },

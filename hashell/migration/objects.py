@@ -22,7 +22,9 @@ UNSAFE = (
 
 def operation(name: str, **options: str) -> Operation:
     """`op NAME interval=…`."""
-    return Operation(name, tuple(NvPair(key.replace("_", "-"), value) for key, value in options.items()))
+    return Operation(
+        name, tuple(NvPair(key if key.isupper() else key.replace("_", "-"), value) for key, value in options.items())
+    )
 
 
 def primitive(

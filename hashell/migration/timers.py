@@ -40,7 +40,7 @@ def deadtime_for(pause_ms: int, keepalive_ms: int) -> int:
     return pause_ms + 2 * keepalive_ms
 
 
-def tolerating(pause_ms: int) -> Timers:
+def tolerating(pause_ms: int, initdead_ms: int = 0) -> Timers:
     """Timers for a cluster whose own have no counterparts. They are never quicker than those of a file without any."""
     pause_ms = max(pause_ms, TIMER_SETS[DEFAULT_TIMERS].pause_ms)
     keepalive_ms = min(_KEEPALIVE_MS, pause_ms // 4)
@@ -49,7 +49,7 @@ def tolerating(pause_ms: int) -> Timers:
         keepalive_ms=keepalive_ms,
         warntime_ms=deadtime_ms // 2,
         deadtime_ms=deadtime_ms,
-        initdead_ms=max(_INITDEAD_MS, 2 * deadtime_ms),
+        initdead_ms=max(_INITDEAD_MS, 2 * deadtime_ms, initdead_ms),
     )
 
 

@@ -15,6 +15,7 @@ from hashell.migration.membership import Membership, Peer, keep_pause, keep_port
 from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashell.migration.tags import Tag, read_tags
+from hashell.migration.timers import tolerating
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.xml.tree import XmlRefused
 from hashelld.model.ids import NodeId
@@ -98,6 +99,11 @@ def _timing(top: Tag, membership: Membership, account: Account) -> None:
     token_ms = totem.take_number("token") or _TOKEN_MS
     consensus_ms = totem.take_number("consensus") or _usual_consensus_ms(token_ms, len(membership.peers))
     keep_pause(membership, token_ms + consensus_ms, "token and consensus", totem.entry.where, account)
+    for daemon in top.all("fence_daemon"):
+        if is_number(delay_s := daemon.get("post_join_delay")):
+            daemon.ignore("initdead is at least as long", "post_join_delay")
+            if 1000 * int(delay_s) > tolerating(membership.pause_ms).initdead_ms:
+                membership.initdead_ms = 1000 * int(daemon.take("post_join_delay"))
     for cman in top.all("cman")[:1]:
         if port := cman.take_number("port"):
             keep_port(membership, port, "port", cman.attributes["port"].entry.where, account)

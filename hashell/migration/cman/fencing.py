@@ -229,7 +229,6 @@ def _topology(levels: dict[str, list[list[_Use]]], ids: dict[_Use, Primitive]) -
 def _properties(top: Tag, account: Account, *, has_fencing: bool) -> Object:
     is_clean = False
     for daemon in top.all("fence_daemon"):
-        daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_join_delay")
         if daemon.get("post_fail_delay") != "0":
             daemon.notice("post_fail_delay", "a lost node is fenced at once; to wait, give the devices pcmk_delay_base")
         daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_fail_delay")

@@ -36,6 +36,7 @@ def operations_of(
     options = {
         "timeout": f"{_longer_s(check, 'timeout', 20 if agent.type == 'Address' else 90)}s",
         **({"on_fail": "stop"} if stays_stopped else {}),
+        **(_depth(tag, check) if tag and check else {}),
     }
     more = ("promote", "demote") if agent.type == "drbd" else ("migrate_to", "migrate_from") if migrates else ()
     monitors = [operation("monitor", interval=f"{interval_s}s", **options)]
@@ -82,8 +83,17 @@ def _check(tag: Tag) -> Tag | None:
             )
         else:
             one.take("name")
-            one.ignore("the monitor is the agent's simple check", "depth")
     return chosen
+
+
+def _depth(tag: Tag, check: Tag) -> dict[str, str]:
+    """Filesystem also reads at level 10 and writes at 20. The latter would fail on a share or a read-only mount."""
+    if check.get("depth") in ("10", "20") and tag.name == "fs" and "ro" not in tag.get("options").split(","):
+        return {"OCF_CHECK_LEVEL": check.take("depth")}
+    if check.get("depth") not in ("0", "*"):
+        check.notice("depth", "the monitor is the agent's simple check; for a deeper one, see its OCF_CHECK_LEVEL")
+    check.ignore("the monitor is the agent's simple check", "depth")
+    return {}
 
 
 def _seconds(tag: Tag, key: str) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from math import ceil
 from typing import Final
 
 import msgspec
@@ -12,6 +13,7 @@ from hashell.migration.export.keepalived_scripts import check_state, notify_line
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Inventory, Member, Service, name_details, told_scores
 from hashell.migration.export.words import KEEPALIVED_WORD, check_lines
+from hashell.migration.keepalived.addresses import GARP_REPEAT, MONITOR_S
 from hashell.migration.keepalived.checks import Kind
 from hashell.migration.keepalived.priorities import limited
 from hashell.migration.keepalived.routers import OWNER, PRIORITY
@@ -21,7 +23,8 @@ from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.cut_off import PING_NODES
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Clone, Primitive
 
@@ -34,6 +37,7 @@ _ROUTE: Final = "Route"
 _INTERFACE: Final = "eth0"
 _LINE_BYTES_HIGHEST: Final = 1_022
 _ADDRESS_WORDS: Final = ("ip", "ipv6addr", "cidr_netmask", "broadcast", "iflabel", "nic", "preferred_lft")
+_ANNOUNCING: Final = ("arp_count", "arp_interval", "arp_count_refresh")
 _KNOWN: Final = {
     **HASHELLD_ALONE,
     **dict.fromkeys(("cluster.name", "nodes.name", "nodes.addresses"), ""),
@@ -67,6 +71,7 @@ class Instance(msgspec.Struct, frozen=True, kw_only=True):
     others: tuple[str, ...]
     """Addresses of the other IP version."""
     routes: tuple[str, ...]
+    announcements: tuple[str, ...]
     tracks: tuple[Track, ...]
     priority: int
     is_ipv6: bool
@@ -142,11 +147,28 @@ class _Router(msgspec.Struct, frozen=True):
             addresses=tuple(line for line, version in lines if version is is_ipv6),
             others=tuple(line for line, version in lines if version is not is_ipv6),
             routes=tuple(_route(member, self.messages) for member in members if member.agent.type == _ROUTE),
+            announcements=tuple(self._announcements(addresses, parts)),
             tracks=tracks,
             priority=_priority(self.service, node, self.messages, may_own=not (is_weighted or self.service.stays)),
             is_ipv6=is_ipv6,
             state={} if state is None else state.params,
         )
+
+    def _announcements(self, addresses: list[Member], parts: Mapping[ResourceId, Primitive]) -> Iterator[str]:
+        """An instance announces all its addresses alike, so the highest values count."""
+        count, gap_ms, refreshes = (
+            max((int(text) for one in addresses if is_number(text := one.params.get(name, ""))), default=0)
+            for name in _ANNOUNCING
+        )
+        if count or gap_ms:
+            count = count or GARP_REPEAT
+            delay_s = round((count - 1) * gap_ms / 1000)
+            yield f"garp_master_repeat {ceil(count / 2) if delay_s else count}"
+            yield f"garp_master_delay {delay_s}"
+        if refreshes:
+            intervals = (one.interval_ms for member in addresses for one in parts[ResourceId(member.id)].operations)
+            yield f"garp_master_refresh {ceil(min(filter(None, intervals), default=1000 * MONITOR_S) / 1000)}"
+            yield f"garp_master_refresh_repeat {refreshes}"
 
     def _interface(self, addresses: list[Member], tracks: tuple[Track, ...], usual: str) -> str:
         nics = {member.params.get("nic", "") for member in addresses}
@@ -178,7 +200,7 @@ def _is_ipv6(member: Member) -> bool:
 def _address(member: Member, interface: str, messages: Messages) -> str:
     """`ADDRESS/MASK brd ADDRESS dev INTERFACE label LABEL`."""
     KEEPALIVED_WORD.takes(member.id, member.only(_ADDRESS_WORDS), messages)
-    params = dict(member.params)
+    params = {name: value for name, value in member.params.items() if name not in _ANNOUNCING}
     address = params.pop("ip", "") or params.pop("ipv6addr", "")
     mask = params.pop("cidr_netmask", "")
     broadcast, label = params.pop("broadcast", ""), params.pop("iflabel", "")
@@ -269,7 +291,7 @@ def _instance_lines(one: Instance, entry: NodeEntry, origin: Origin) -> Iterator
     yield f"interface {one.interface}"
     yield f"virtual_router_id {one.number}"
     yield f"priority {one.priority}"
-    yield from filter(None, (waits,))
+    yield from filter(None, (waits, *one.announcements))
     if (link := _link_of(one, origin)) is not None:
         speakers = {node.name: node.addresses[link] for node in origin.nodes if node.name in service.scores}
         yield f"unicast_src_ip {speakers.pop(entry.name)}"

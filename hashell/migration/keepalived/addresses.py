@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from ipaddress import ip_address, ip_network
+from math import ceil
 from typing import Final
 
 import msgspec
@@ -13,6 +14,8 @@ from hashell.migration.keepalived.syntax import Statement
 
 
 ADDRESS, ROUTE = "Address", "Route"
+MONITOR_S: Final = 10
+GARP_REPEAT, _GARP_DELAY_S, _GARP_HIGHEST = 5, 5, 86_400
 _NO_TRACK: Final = "no_track"
 _DEFAULTS: Final = ("default", "default6")
 _EVERYWHERE: Final = (*_DEFAULTS, "0.0.0.0/0", "::/0")
@@ -44,6 +47,7 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
     entry: Entry
     link: str = ""
     """The interface that keepalived watches for it, besides that of the instance."""
+    monitor_s: int = MONITOR_S
 
 
 def interfaces_below(top: Statement) -> dict[str, str]:
@@ -83,6 +87,31 @@ def address_of(line: Statement, interface: str, below: Mapping[str, str]) -> Mem
     params["nodad"] = "true" if address.version == 6 else ""  # As keepalived sets it.
     link = "" if _NO_TRACK in line.words or params["nic"] == interface else params["nic"]
     return Member(agent=ADDRESS, name=f"ip-{address}", params=params, entry=line.entry, link=link)
+
+
+def announced(address: Member, block: Statement, settings: Statement) -> Member:
+    """The address, announced at least as often and as long as its instance, or else global_defs, asks for.
+
+    keepalived sends a burst, and another one after a delay. The agent spreads as many announcements over that time.
+    """
+
+    def number(word: str, low: int) -> int | None:
+        own = block.number(f"garp_master_{word}", low, _GARP_HIGHEST)
+        if own is None:
+            return settings.number(f"vrrp_garp_master_{word}", low, _GARP_HIGHEST)
+        return own
+
+    repeat, delay_s, refresh_s = number("repeat", 1), number("delay", 0), number("refresh", 0)
+    params = dict(address.params)
+    if delay_s == 0:
+        params["arp_count"] = str(repeat or GARP_REPEAT)
+    elif repeat or delay_s:
+        count = 2 * (repeat or GARP_REPEAT)
+        params["arp_count"] = str(count)
+        params["arp_interval"] = str(ceil(1000 * (delay_s or _GARP_DELAY_S) / (count - 1)))
+    if refresh_s:
+        params["arp_count_refresh"] = str(number("refresh_repeat", 1) or 1)
+    return msgspec.structs.replace(address, params=params, monitor_s=min(refresh_s or MONITOR_S, MONITOR_S))
 
 
 def _option(entry: Entry, value: str, params: dict[str, str]) -> None:

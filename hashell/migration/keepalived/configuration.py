@@ -87,7 +87,9 @@ class _Configuration:
             first = next(iter(each.values()))
             params = {node: _params(member, service[node]) for node, member in each.items()}
             agent = _own(ADDRESS) if first.agent == ADDRESS else Agent("ocf", "heartbeat", first.agent)
-            members.append(_primitive(self._names.new(first.name), agent, params))
+            monitor_s = min(member.monitor_s for member in each.values())
+            made = objects.primitive(self._names.new(first.name), agent, {}, interval=f"{monitor_s}s")
+            members.append(msgspec.structs.replace(made, params=_sets(params)))
         members = members or [objects.primitive(self._names.new(name), _own("Dummy"), {})]
         if len(members) == 1:
             self._objects.append(objects.with_meta(members[0], {_STICKINESS: stickiness}))
@@ -223,10 +225,6 @@ def _check(name: str, found: Mapping[str, Check]) -> Primitive:
         operations=(objects.operation("start", interval="0", timeout=timeout),) if is_script else (),
     )
     return msgspec.structs.replace(made, params=_sets({node: check.params for node, check in found.items()}))
-
-
-def _primitive(name: str, agent: Agent, params: Params) -> Primitive:
-    return msgspec.structs.replace(objects.primitive(name, agent, {}), params=_sets(params))
 
 
 def _sets(params: Params) -> tuple[AttributeSet, ...]:

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.account import Entry
-from hashell.migration.keepalived.addresses import Member, address_of, interfaces_below, route_of
+from hashell.migration.keepalived.addresses import Member, address_of, announced, interfaces_below, route_of
 from hashell.migration.keepalived.checks import Checks, Kind, Track
 from hashell.migration.keepalived.routes import addresses_in, beside_others
 from hashell.migration.keepalived.scripts import notify_params, user_of
@@ -130,7 +130,8 @@ def _members(block: Statement, top: Statement, interface: str) -> Iterator[Membe
     if default is not None:
         default.take()
     below = interfaces_below(top)
-    yield from filter(None, [address_of(line, default.value if default else interface, below) for line in lines])
+    addresses = [address_of(line, default.value if default else interface, below) for line in lines]
+    yield from (announced(one, block, _settings(top)) for one in addresses if one)
     yield from filter(None, [route_of(line, below) for line in block.items("virtual_routes")])
 
 

@@ -21,6 +21,7 @@ _BALANCING: Final = (
     " restart it with -C and a file of these blocks alone"
 )
 _NOT_CALLED: Final = "the script is not called; an alert is notified of every change"
+_LIMITS: Final = "vrrp_(garp|gna)_interval|garp_group"
 
 _NO_EFFECT: Final = {
     "hashelld sends no VRRP packets": (
@@ -30,12 +31,12 @@ _NO_EFFECT: Final = {
         "|kernel_rx_buf_size|vrrp_rx_bufs_\\w+|log_unknown_vrids|disable_local_igmp|vmac_(addr_)?prefix"
     ),
     "the nodes get a new key": "authentication",
-    "the agent announces an address itself (arp_count, arp_interval)": "\\w*(garp|gna)(_\\w+)?",
+    "each start announces an address": "(vrrp_)?garp_(master|lower_prio)_\\w+|vrrp_min_garp",
     "it concerns keepalived's own processes": (
         "router_id|lvs_id|instance|debug|use_pid_dir|child_wait_time|(\\w+_)?process_names?|(max|min)_auto_priority\\w*"
         "|(vrrp|checker|bfd)_(priority|no_swap|rt_priority|cpu_affinity|rlimit_rtt?ime)|\\w+_rcv_bufs(_force)?"
         "|random_seed|reload_\\w+|include_check|config_save_dir|tmp_config_directory|data_use_instance"
-        "|linkbeat_(use_polling|interfaces)|dynamic_interfaces|enable_script_security|default_interface"
+        "|linkbeat_(use_polling|interfaces)|dynamic_interfaces|default_interface"
     ),
     "keepalived's firewall rules are not needed": "vrrp_ip(tables|sets)|nftables\\w*|namespace_with_ipsets",
 }
@@ -53,6 +54,9 @@ _NOTICES: Final = {
     "the node accepts packets for the address; use a firewall to drop them": "no_accept",
     "a node takes part as soon as it has joined the cluster": "vrrp_startup_delay",
     "hashelld has no BFD": "bfd_instance",
+    "a script runs as root even if others can change it: check its owner and folders": "enable_script_security",
+    "each address announces itself, without a common limit: raise arp_interval if a switch needs one": _LIMITS,
+    "only the addresses are announced: arp_count_refresh repeats that": "(vrrp_)?garp_extra_if\\w*",
 }
 _SERVING: Final = ("vrrp_instance", "virtual_ipaddress", "virtual_ipaddress_excluded")
 _PROTECTING: Final = (*(kind.value for kind in Kind), *NOTIFIES)
@@ -79,6 +83,9 @@ def _lose_unread(top: Statement, keys: tuple[str, ...]) -> None:
 def _mark(line: Statement) -> None:
     if line.key == "track_bfd":
         line.entry.lose("hashelld has no BFD, so this check is lost; a vrrp_script that pings the peer can replace it")
+    if re.fullmatch(_LIMITS, line.key) and line.value == "0":
+        line.entry.ignore("this is the default")
+        return
     for reason, words in _NO_EFFECT.items():
         if re.fullmatch(words, line.key):
             line.entry.ignore(reason, whole=True)

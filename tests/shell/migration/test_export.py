@@ -144,7 +144,7 @@ def test_keepalived_accepts_the_file(tmp_path: Path):
 
 def test_what_keepalived_cannot_do_is_named_with_its_object(tmp_path: Path):
     crm = f"""{NODES}
-primitive vip IPaddr2 params ip=192.0.2.9 arp_count=3
+primitive vip IPaddr2 params ip=192.0.2.9 arp_bg=false
 primitive web systemd:nginx
 primitive db ocf:test:Dummy
 group site vip web meta target-role=Stopped
@@ -154,7 +154,7 @@ property stonith-enabled=true
 """
     told = "\n".join(export(tmp_path, "keepalived", CLUSTERS["a pair"], crm).warnings)
     for text in (
-        "vip: arp_count=3: there is no counterpart",
+        "vip: arp_bg=false: there is no counterpart",
         "vip: no cidr_netmask is configured",
         "web: systemd:nginx: keepalived runs no services",
         "dbs: keepalived runs no services",

@@ -31,6 +31,8 @@ FILES = {
     "equal-nopreempt": pair(script("a"), "nopreempt", "nopreempt"),
     "owner": pair(script("a"), "priority 255", "priority 100"),
     "reverse": pair(script("a", "weight 0 reverse"), "priority 110; nopreempt", "nopreempt"),
+    "refresh": pair(script("a"), "priority 110; garp_master_refresh 4", "garp_master_refresh 4"),
+    "repeat": pair(script("a"), "priority 110; garp_master_delay 10", "garp_master_repeat 3; garp_master_delay 0"),
     "quotes": pair(QUOTES, "priority 110", ""),
     "one-node-checks": [pair(script("a", "weight -20"), "priority 110", "")[0], instance()],
 }

@@ -114,7 +114,7 @@ def test_other_lines_that_are_not_carried_over_are_named(text: str):
     assert made.configuration == imported(instance()).configuration
 
 
-@pytest.mark.parametrize("line", ["garp_master_delay 1", "virtual_router_id 7", "version 3"])
+@pytest.mark.parametrize("line", ["garp_lower_prio_delay 1", "virtual_router_id 7", "version 3"])
 def test_what_only_concerns_vrrp_has_no_effect(line: str):
     assert [one.fate for one in imported(instance(line)).lines if one.line == 3] == [Fate.NO_EFFECT]
 
