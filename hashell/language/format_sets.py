@@ -25,6 +25,7 @@ from hashelld.model.score import INFINITY, parse_score
 
 
 _CONDITION_WORDS: Final = frozenset({*EXISTENCE, "date", "resource", "op", "(", ")"})
+_ALTERNATIVES_IN_A_LINE: Final = 5
 
 
 class Ids(msgspec.Struct, frozen=True):
@@ -41,7 +42,7 @@ class Ids(msgspec.Struct, frozen=True):
         return () if self.shown(name) is None or name is None else (f"{option}={quote_value(name)}",)
 
 
-def format_rule(rule: Rule, ids: Ids) -> str:
+def format_rule(rule: Rule, ids: Ids, *, may_break: bool = False) -> str:
     """A rule with its keyword. The score INFINITY is left out, because it is the default."""
     role = () if rule.role is None else (f"$role={quote_value(rule.role)}",)
     if rule.id_ref is not None:
@@ -49,7 +50,10 @@ def format_rule(rule: Rule, ids: Ids) -> str:
     is_infinite = rule.score is None or (parse_score(rule.score) or 0) >= INFINITY
     score = rule.score_attribute or ("" if is_infinite else rule.score)
     scored = (f"{score}:",) if score else ()
-    return " ".join(("rule", *ids.option(rule.id), *role, *scored, *_conditions(rule, ids)))
+    words = [*_conditions(rule, ids)]
+    if may_break and words.count("or") > _ALTERNATIVES_IN_A_LINE:
+        words = ["\\\n\t\tor" if word == "or" else word for word in words]
+    return " ".join(("rule", *ids.option(rule.id), *role, *scored, *words))
 
 
 def _conditions(rule: Rule, ids: Ids) -> Iterator[str]:
@@ -129,7 +133,7 @@ def set_words(attribute_set: AttributeSet, ids: Ids) -> Iterator[str]:
     yield from ids.option(attribute_set.id)
     if attribute_set.score is not None:
         yield f"{attribute_set.score}:"
-    yield from (format_rule(rule, ids) for rule in attribute_set.rules)
+    yield from (format_rule(rule, ids, may_break=True) for rule in attribute_set.rules)
     yield from (format_pair(pair, ids) for pair in attribute_set.pairs)
 
 

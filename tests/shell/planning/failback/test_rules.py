@@ -12,6 +12,8 @@ from msgspec.structs import replace
 
 from hashell.configuration.failback_rules import DAY_MINUTES, Hours
 from hashell.errors import HashellError, Refused
+from hashell.language.format import format_cib
+from hashell.language.lower import read_cib
 from hashell.outcomes import Planned
 from hashelld.cib.view import ClusterView, Stack
 from hashelld.policy.plan import plan
@@ -219,3 +221,14 @@ def test_the_hours_stay_local_when_the_clocks_change(words: str, hours: tuple[in
             assert holds(rule, Facts(at * 1000)) == (time.localtime(at).tm_hour in hours), time.ctime(at)
     cluster.run("resource failback web manual")
     assert "rule" not in shown(cluster, "web")
+
+
+@pytest.mark.parametrize("zone", ["CET-1CEST,M3.5.0,M10.5.0/3"], indirect=True)
+def test_the_rule_for_daylight_saving_time_is_shown_in_lines_that_can_be_read_again():
+    cluster = Cluster(WEB)
+    cluster.run("resource failback web auto --between 02:00 04:00")
+    text = cluster.run("configure show web").text
+    assert max(map(len, text.splitlines())) <= 160
+    cib, found = read_cib(text)
+    assert not found
+    assert format_cib(cib).split() == text.split()
