@@ -18,7 +18,7 @@ from tests.stacks.sbd.lab import loop_devices, making
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.release,
-    pytest.mark.needs(*HashelldLab.needs, "losetup", "mkfs.ext4", "fuser", "heartbeat:Filesystem"),
+    pytest.mark.needs(*HashelldLab.needs, "losetup", "mkfs.ext4", "heartbeat:Filesystem"),
 ]
 NODES = ("node1", "node2")
 LIMIT_S = 120

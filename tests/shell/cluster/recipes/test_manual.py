@@ -37,7 +37,7 @@ def block(page: str, containing: str) -> str:
     return next(one for one in re.findall(r"```\w+\n(.*?)```", page, flags=re.DOTALL) if containing in one)
 
 
-@pytest.mark.needs("heartbeat:pgsqlms", "heartbeat:galera", "fence_dummy", "haproxy")
+@pytest.mark.needs("heartbeat:pgsqlms", "heartbeat:galera", "fence_dummy", "haproxy", "nginx")
 @pytest.mark.parametrize("line", re.findall(r"^hashell (script run .*)", WITH_PRECONDITIONS, flags=re.MULTILINE))
 def test_the_real_agents_accept_each_line_without_a_warning(line: str, tmp_path: Path) -> None:
     (tmp_path / "cib.crm").write_text(CLUSTER)
