@@ -227,7 +227,7 @@ TOPICS: Final = (
             ("Or add one to the group of a service",
              "configure primitive apps-ip ocf:hashell:Address params ip=192.0.2.12 --group apps"),
             ("Change an address", "resource param web-ip set ip 192.0.2.11"),
-            ("To change the addresses of the nodes themselves, see", "help cluster reconfigure"),
+            ("Change the address of a node itself", "cluster reconfigure --address node2=10.0.0.12"),
         ),
         manual="hashell-addresses",
     ),
@@ -417,6 +417,7 @@ TOPICS: Final = (
         steps=(
             ("To let a user change only some things, see", "help configure role"),
             ("Audit who has changed what, and when", "history log"),
+            ("Replace the cluster's key while the services run", "cluster reconfigure --new-key"),
         ),
         manual="hashell-security",
     ),
@@ -426,8 +427,9 @@ TOPICS: Final = (
         synonyms="remove-hashell purge decommission",
         text="Remove the package last, on one node at a time. That stops the resources that the cluster still manages.",
         steps=(
-            ("For a service, a node, and the programs of `tools install`, see", "help configure delete",
-             "help cluster remove", "help tools remove"),
+            ("Let a service leave the cluster and keep running", "configure delete web --keep-running"),
+            ("Take a node out of the cluster", "cluster remove node3"),
+            ("For the programs of `tools install`, see", "help tools remove"),
         ),
         manual="hashell-install",
     ),

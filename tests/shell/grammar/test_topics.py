@@ -30,6 +30,7 @@ location web-home web 50: node1
 property stonith-enabled=false
 """
 NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
+NEED_MACHINES += ("cluster reconfigure", "cluster remove", "configure delete web --keep-running")
 NEED_PACKAGES = ("ra info ocf:heartbeat:",)
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)
@@ -101,7 +102,7 @@ def test_the_examples_fit_the_real_agents():
         ("samba", "sync always = yes"),
         ("lvm", "ocf:heartbeat:LVM-activate"),
         ("shared disk", "--group"),
-        ("rotate key", "man hashell-security"),
+        ("rotate key", "cluster reconfigure --new-key"),
         ("read-only", "hashell-monitor"),
         ("audit", "history log"),
         ("uninstall", "Remove the package"),
