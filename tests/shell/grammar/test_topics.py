@@ -30,6 +30,7 @@ location web-home web 50: node1
 property stonith-enabled=false
 """
 NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
+NEED_MACHINES += ("cluster reconfigure", "cluster remove", "configure delete web --keep-running")
 NEED_PACKAGES = ("ra info ocf:heartbeat:",)
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)
@@ -66,7 +67,7 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.
             is_forced = line.startswith(("script run", "resource param", "configure primitive"))
-            is_forced &= "ocf:hashell:" not in line
+            is_forced &= "ocf:hashell:Dummy" not in line
             force = " --force" if is_forced else ""
             run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + force)
 
@@ -97,6 +98,17 @@ def test_the_examples_fit_the_real_agents():
         ("cron", "Persistent=false"),
         ("timers", "help cluster reconfigure"),
         ("samba", "unit=smbd"),
+        ("samba", "script run shared-disk"),
+        ("samba", "sync always = yes"),
+        ("lvm", "ocf:heartbeat:LVM-activate"),
+        ("shared disk", "--group"),
+        ("rotate key", "cluster reconfigure --new-key"),
+        ("read-only", "hashell-monitor"),
+        ("audit", "history log"),
+        ("uninstall", "Remove the package"),
+        ("remove hashell", "man hashell-install"),
+        ("change ip address", "cluster reconfigure"),
+        ("change ip address", "resource param"),
         ("mysql", "script show galera"),
         ("route", "ocf:heartbeat:Route"),
         ("vlan", "ocf:heartbeat:iface-vlan"),
