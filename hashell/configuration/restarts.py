@@ -1,28 +1,104 @@
-"""The stop of a restart, which ends whatever happens to the command."""
+"""The stop of a restart, and the pins that bring everything back. Both end whatever happens to the command."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
+from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.configuration.lifetimes import end_of
 from hashell.configuration.objects import commit_temporary, settle, take_back, with_meta
-from hashell.errors import Failed, Refused
+from hashell.errors import Failed, Refused, TimedOut
 from hashell.planning.holds import is_postgresql
 from hashell.session.session import Session
+from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, apply, touched
+from hashelld.cib.edit import Edit, Put, apply, touched
+from hashelld.cib.holds import primitives_with
 from hashelld.cib.resources import is_to_stop, outermost_of, promotable_primitives, stopped_by
-from hashelld.cib.restarts import RESTARTING, TARGET_ROLE, ending_edits
+from hashelld.cib.restarts import RESTARTING, TARGET_ROLE, ending_edits, pin_id, unpinning_edits
+from hashelld.cib.view import ClusterView
+from hashelld.model.constraint import Location
 from hashelld.model.history import Role
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.rule import AttributeTest, DateTest, Rule
+from hashelld.model.score import PROMOTION_SCORE
 from hashelld.wire.marks import RESTART
+
+
+_PIN_SCORE: Final = "100000"
+"""It beats usual preferences, but no ban, failure or move. INFINITY would also hide the promotion scores of a clone."""
+_PIN_MARGIN_MS: Final = 600_000
+"""A pin that nobody deletes expires so long after the wait for the stop."""
+
+_Place = tuple[ResourceId, NodeId, bool]
+"""An outermost resource, a node that runs it, and whether its promoted role is meant."""
 
 
 def stop_edits(cib: Cib, names: Iterable[str]) -> tuple[Edit, ...]:
     """The edits that stop resources for a restart, unless they are stopped already."""
     wanted = (name for name in names if not is_to_stop(cib.find(name)))
     return tuple(edit for name in wanted for edit in with_meta(cib, name, TARGET_ROLE, RESTARTING))
+
+
+def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
+    """Pin all that this stop would disturb: a stopped resource has no stickiness, and its node looks emptier.
+
+    A promoted role that another instance takes over meanwhile stays there, with what has followed it: the restarted
+    instance may be behind.
+    """
+    from hashell.planning.forecast.preview import until_idle
+
+    def idle(view: ClusterView, edits: tuple[Edit, ...]) -> ClusterView:
+        return until_idle(replace(view, cib=apply(cib, edits)), planner=session.planner)[1]
+
+    def pins_of(names: set[ResourceId]) -> tuple[Edit, ...]:
+        """A clone gets them for all its nodes: a single one would also draw the promoted role."""
+        return tuple(Put(_pin(start, place, end)) for place in sorted(before) if place[0] in names)
+
+    if session.status().unplanned is not None:
+        return ()
+    cib, end = session.applied().cib, end_of(session, session.options.wait_ms + _PIN_MARGIN_MS)
+    start = idle(session.applied_view(), ())
+    before = _places(start)
+    pinned: set[ResourceId] = set()
+    while True:
+        stopped = idle(start, (*stop, *pins_of(pinned)))
+        during, after = _places(stopped), _places(idle(stopped, pins_of(pinned)))
+        disturbed = {name for name, _, _ in before - (during & after)}
+        if disturbed <= pinned:
+            break
+        pinned |= disturbed
+    if any(is_promoted for _, _, is_promoted in during - before):
+        pinned -= {name for name, _, _ in during - before}
+    return pins_of(pinned)
+
+
+def _places(view: ClusterView) -> set[_Place]:
+    from hashell.planning.forecast.preview import active
+
+    found = set()
+    for instance, node, role in active(view):
+        name = ResourceId(outermost_of(view.cib, without_number(instance)))
+        if view.cib.find(name) is not None:
+            found |= {(name, NodeId(node), False), (name, NodeId(node), role == Role.PROMOTED.value)}
+    return found
+
+
+def _pin(view: ClusterView, place: _Place, end: str) -> Location:
+    """The pin of a promoted role counts only while the agent agrees: it would otherwise overrule a negative score."""
+    name, node, is_promoted = place
+    tests = [AttributeTest(attribute="#uname", operation="eq", value=node)]
+    if is_promoted:
+        scores = (PROMOTION_SCORE + one for one in primitives_with(view.cib, name))
+        known = {key for one in view.nodes for key in one.status.attributes}
+        known.update(pair.name for one in view.cib.nodes for part in one.attributes for pair in part.pairs)
+        tests += (AttributeTest(attribute=one, operation="gt", value="0") for one in scores if one in known)
+    role = Role.PROMOTED.value if is_promoted else None
+    rule = Rule(conditions=(*tests, DateTest(operation="lt", end=end)), score=_PIN_SCORE, role=role)
+    return Location(id=pin_id(name, node, is_promoted=is_promoted), resource=name, rules=(rule,))
 
 
 def check_primaries_stay(session: Session, stop: tuple[Edit, ...]) -> None:
@@ -50,20 +126,41 @@ def check_primaries_stay(session: Session, stop: tuple[Edit, ...]) -> None:
 
 
 @contextmanager
-def stopped_for_restart(session: Session, stop: tuple[Edit, ...]) -> Iterator[None]:
-    """Commit the stop and wait for it; take it back after the block. If the shell dies, hashelld's DC does that."""
-    before, names = session.applied().cib, sorted(touched(stop))
+def stopped_for_restart(session: Session, stop: tuple[Edit, ...], pins: tuple[Edit, ...]) -> Iterator[None]:
+    """Commit the stop and wait for it. Take it back after the block, and the pins after the starts.
+
+    If the shell dies, hashelld's DC does that.
+    """
+    before, names = session.applied().cib, sorted(touched((*stop, *pins)))
     try:
         try:
-            with session.marking.flagged(RESTART):
-                commit_temporary(session, stop)
-        except Refused:
-            names = []  # A stop that is there now belongs to someone else's restart.
-            raise
-        settle(session, session.running.committed)
-        yield
+            try:
+                _commit_stop(session, stop, pins)
+            except Refused:
+                names = []  # A stop that is there now belongs to someone else's restart.
+                raise
+            settle(session, session.running.committed)
+            yield
+        finally:
+            take_back(session, lambda now: ending_edits(before, now, names))
+        settle(session)
+    except (KeyboardInterrupt, TimedOut):
+        if session.client.software == HASHELLD:
+            names = []  # The starts are still to come, and need the pins.
+        raise
     finally:
-        take_back(session, lambda now: ending_edits(before, now, names))
+        take_back(session, lambda now: unpinning_edits(now, names))
+
+
+def _commit_stop(session: Session, stop: tuple[Edit, ...], pins: tuple[Edit, ...]) -> None:
+    """A user whose role allows no constraints may still restart."""
+    with session.marking.flagged(RESTART):
+        try:
+            commit_temporary(session, (*stop, *pins))
+        except Refused as refusal:
+            if not (pins and refusal.code == "permission"):
+                raise
+            commit_temporary(session, stop)
 
 
 def check_not_stopped(session: Session, before: Cib, names: Iterable[str]) -> None:

@@ -42,8 +42,6 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """The nodes whose running daemons are stopped or restarted."""
     question: str = ""
     """What the user has to agree to in any case, also in a script."""
-    restarts: tuple[str, ...] = ()
-    """The resources that are restarted. A user at a terminal is asked if they would start on another node."""
     warnings: tuple[str, ...] = ()
     """What a dry run warns of, beside what it finds itself."""
     is_whole: bool = False

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
-from hashelld.cib.moves import ban, is_ban
+from hashelld.cib.moves import PREFER, ban, is_ban, node_of
 from hashelld.cib.resources import containers_of, is_to_stop
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -23,13 +23,23 @@ RESTARTING: Final = "STOPPED"
 So a stop that someone orders meanwhile is a change, which the restart can see and keep. Unlike another attribute, this
 needs no further access rights.
 """
-_BAN_SUFFIX: Final = "-restart"
+_SUFFIX: Final = "-restart"
 
 
 def restart_ban(resource: ResourceId, node: NodeId) -> Location:
     """The constraint that stops one instance. It has its own id, so the administrator's constraints stay."""
     usual = ban(resource, node)
-    return replace(usual, id=ConstraintId(f"{usual.id}{_BAN_SUFFIX}"))
+    return replace(usual, id=ConstraintId(f"{usual.id}{_SUFFIX}"))
+
+
+def pin_id(resource: str, node: str, *, is_promoted: bool) -> ConstraintId:
+    """The name of a pin: a constraint that brings a resource, or its promoted role, back to its node."""
+    return ConstraintId(f"{PREFER}{resource}{'-promoted' if is_promoted else ''}-on-{node}{_SUFFIX}")
+
+
+def is_pin(item: Object | None) -> bool:
+    """Is this such a constraint? It outlasts the stop, until everything has started again."""
+    return isinstance(item, Location) and item.id.startswith(PREFER) and item.id.endswith(f"{node_of(item)}{_SUFFIX}")
 
 
 def target_role_of(item: Object | None) -> str | None:
@@ -40,7 +50,7 @@ def target_role_of(item: Object | None) -> str | None:
 def is_restart_stop(item: Object | None) -> bool:
     """Is this the ban of a restart, or a resource with the target-role of one?"""
     if isinstance(item, Location):
-        return is_ban(item) and item.id.endswith(_BAN_SUFFIX)
+        return is_ban(item) and item.id.endswith(_SUFFIX)
     return target_role_of(item) == RESTARTING
 
 
@@ -63,3 +73,8 @@ def ending_edits(before: Cib, now: Cib, names: Iterable[str]) -> tuple[Edit, ...
         else:
             edits.append(Delete(name))
     return tuple(edits)
+
+
+def unpinning_edits(cib: Cib, names: Iterable[str]) -> tuple[Edit, ...]:
+    """The edits that delete the pins among these objects."""
+    return tuple(Delete(name) for name in names if is_pin(cib.find(name)))

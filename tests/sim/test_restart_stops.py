@@ -14,7 +14,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.restarts import target_role_of
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import value_of
-from hashelld.wire.client import Answer, GetCib, GetHistory, HistoryIs, MakeCommit, Request
+from hashelld.wire.client import Answer, Committed, GetCib, GetHistory, HistoryIs, MakeCommit, Request
 from hashelld.wire.log import Author
 from tests.sim.checks.witness import SimClient
 from tests.sim.obstacles.site import NODES, Site
@@ -45,6 +45,8 @@ class Disturbed(SimClient):
             return super().ask(request, timeout_ms)
         asked = self._world.ask("n1", request, self._author)
         self._world.until(lambda: asked.answer is not None)
+        if not isinstance(asked.answer, Committed):
+            return asked.answer
         self._is_dead = True
         self._events.pop()()
         self._is_dead = False
@@ -93,6 +95,8 @@ def test_the_dc_ends_the_stop_of_a_killed_shell_beside_a_slow_start(site, words,
     kill_during(site, f"resource restart {words}")
     site.world.run(SOON_MS)
     assert starts(site.world, started, begun_ms)
+    assert cib_of(site).resources == before.resources
+    site.world.run(300_000)
     assert cib_of(site) == before
 
 
@@ -101,10 +105,24 @@ def test_the_log_has_one_command_and_another_restart_can_follow(site):
     kill_during(site, "resource restart lone")
     with pytest.raises(Refused, match="a restart that has not ended"):
         site.run("resource restart lone")
-    site.world.run(SOON_MS)
+    site.world.run(2 * SOON_MS)
     entries = site.session().expect(GetHistory(with_commands=True), HistoryIs).entries
-    assert len(steps_of(entries)[-1].commits) == 2
+    assert len(steps_of(entries)[-1].commits) == 3
     assert "lone was restarted" in site.run("resource restart lone").text
+
+
+@pytest.mark.parametrize(("is_node_lost", "node"), [(False, "n3"), (True, "n2")])
+@pytest.mark.gate
+def test_the_service_of_a_killed_shell_comes_back_unless_its_node_is_lost(site, is_node_lost, node):
+    site.do("resource move lone n3")
+    before = cib_of(site)
+    slow_down(site, "lone", "start", 10_000)
+    kill_during(site, "resource restart lone")
+    if is_node_lost:
+        site.world.host("n3").power_cut()
+    site.world.run(60_000)
+    assert site.nodes("lone") == [node]
+    assert cib_of(site).constraints == before.constraints
 
 
 @pytest.mark.parametrize("is_dc_lost", [False, True])

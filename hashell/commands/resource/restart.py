@@ -3,13 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from functools import partial
 from typing import Annotated, Final
 
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of
 from hashell.configuration.objects import obstacles_to, resource_of, settle
-from hashell.configuration.restarts import check_not_stopped, check_primaries_stay, stop_edits, stopped_for_restart
+from hashell.configuration.restarts import (
+    check_not_stopped,
+    check_primaries_stay,
+    pin_edits,
+    stop_edits,
+    stopped_for_restart,
+)
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_candidates
 from hashell.grammar.registry import command
@@ -59,15 +66,15 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     dies, hashelld restores it. Several resources all stop before any starts again. An unmanaged resource cannot be
     restarted. A restart that would stop a primary of PostgreSQL needs --force: see hashell-databases(7).
 
-    A stopped resource has no stickiness, so it may start on another node. At a terminal, you are asked first. To keep
-    it where it is, bind it there with `resource move --keep`.
+    The resource starts where it ran, and so does all that stops with it. Temporary constraints see to that, if your
+    role allows them. If the start fails there, it fails over as usual.
 
     If someone stops the resource meanwhile, it stays stopped, and the exit code is 1. It is also 1 if the node is
     fenced during the restart, for example after a failed stop.
 
     With a node, only the clone instance on that node restarts. It is stopped by a temporary ban, so its promoted role
-    may move to another node. If the shell is killed on Pacemaker, the ban expires after the time limit of the wait;
-    `resource clear` removes it sooner.
+    may move to another node, and stay there. If the shell is killed on Pacemaker, the constraints expire after the time
+    limit of the wait; `resource clear` removes them.
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
@@ -144,19 +151,22 @@ def _check_startable(session: Session, stop: tuple[Edit, ...]) -> None:
 
 def _intend(
     session: Session, names: tuple[ResourceId, ...], stop: tuple[Edit, ...], node: NodeId | None = None
-) -> None:
+) -> tuple[Edit, ...]:
+    """Check the restart and show it to the gate. Returns its pins."""
     for name in names:
         _check_stoppable(session, name, stop, node)
     _check_startable(session, stop)
     check_primaries_stay(session, stop)
     cib, where = session.applied().cib, f" on {node}" if node else ""
     session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
+    pins = pin_edits(session, stop)
+    stages = (apply(cib, (*stop, *pins)), apply(cib, pins), cib)
     session.intend(
         *(f"stop {name}{where}, wait until it is stopped, and start it again" for name in names),
         edits=tuple(Put(resource_of(cib, name)) for name in names),
-        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
-        restarts=tuple(with_members(cib, names)),
+        events=tuple(partial(replace, cib=one) for one in stages),
     )
+    return pins
 
 
 def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
@@ -164,9 +174,9 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
 
     cib = session.applied().cib
     stop = stop_edits(cib, names)
-    _intend(session, names, stop)
+    pins = _intend(session, names, stop)
     status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
-    with stopped_for_restart(session, stop):
+    with stopped_for_restart(session, stop, pins):
         running = [name for name in names if _kept_running(session, name, nodes[name], status)]
         found = troubles(session) or [f"{name} did not stop." for name in running]
     settle(session)
@@ -191,9 +201,9 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     from hashell.status.unmet_changes import complain
 
     stop = (Put(until(restart_ban(resource, node), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
-    _intend(session, (resource,), stop, node)
+    pins = _intend(session, (resource,), stop, node)
     cib, status = session.applied().cib, session.status()
-    with stopped_for_restart(session, stop):
+    with stopped_for_restart(session, stop, pins):
         is_banned = session.applied().cib.find(stop[0].object.id) is not None
         if node in active_nodes(session, resource) and (is_banned or _kept_running(session, resource, (node,), status)):
             raise Failed(f"{resource} was not restarted: it did not stop on {node}. See: resource why {resource}")

@@ -13,6 +13,7 @@ from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.edit import Delete, Put, touched
 from hashelld.cib.moves import PREFER, is_move
 from hashelld.cib.procedures import SET_IDS
+from hashelld.cib.restarts import is_pin
 from hashelld.model.ids import Version
 from hashelld.wire.client import HistoryEntry
 from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark, person_of
@@ -144,15 +145,18 @@ def _continues(group: list[HistoryEntry], entry: HistoryEntry) -> bool:
     at all; there, the commands that commit twice are recognized by their second commit.
     """
     first = group[0]
-    if len(group) > 1 or first.mark or first.agent:
+    if first.mark or first.agent:
         return False
+    if len(group) > 1:  # Only a restart has a third commit, which deletes its pins.
+        pins = {edit.object.id for edit in first.edits if isinstance(edit, Put) and is_pin(edit.object)}
+        return len(group) == 2 and bool(pins) and not entry.mark and touched(entry.edits) == pins
     if not first.edits or not entry.edits or entry.mark:
         return not first.edits and not entry.edits and entry.mark is not None and not entry.mark.undoes
     if first.author != entry.author or entry.author is None:
         return False
     words = entry.author.command.split()
     if "restart" in words[:3]:
-        return touched(first.edits) == touched(entry.edits)
+        return touched(first.edits) >= touched(entry.edits)
     made = {edit.object.id for edit in first.edits if isinstance(edit, Put) and is_move(edit.object.id)}
     is_temporary = any(name.startswith(PREFER) or name.endswith("-restart") for name in made)
     return is_temporary and all(isinstance(edit, Delete) for edit in entry.edits) and touched(entry.edits) == made

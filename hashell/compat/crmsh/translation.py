@@ -48,7 +48,7 @@ def move(session: Session, call: Call) -> Reply:
 
 
 def restart(session: Session, call: Call) -> Reply:
-    """Several resources end with the target-role Started, also those that were stopped. Nothing waits for the start."""
+    """Several resources end with the target-role Started, also those that were stopped."""
     if len(call.names) < 2:
         return None
     start = ["resource", "start", *call.names]
@@ -60,15 +60,22 @@ def restart(session: Session, call: Call) -> Reply:
 
 def _stop_once(session: Session, names: list[ResourceId]) -> None:
     """Stop the resources, and give them their target-role back. Raises `Failed` if one does not stop."""
-    from hashell.configuration.restarts import check_not_stopped, check_primaries_stay, stop_edits, stopped_for_restart
+    from hashell.configuration.restarts import (
+        check_not_stopped,
+        check_primaries_stay,
+        pin_edits,
+        stop_edits,
+        stopped_for_restart,
+    )
     from hashell.status.unmet_changes import complain
 
     cib = session.applied().cib
-    check_primaries_stay(session, stop_edits(cib, names))
+    stop = stop_edits(cib, names)
+    check_primaries_stay(session, stop)
     session.running.gate = Gate().admit
     session.running.meant_to_stop = frozenset(names)
     session.running.goals = tuple(Goal(Want.STOPPED, name) for name in names)
-    with stopped_for_restart(session, stop_edits(cib, names)):
+    with stopped_for_restart(session, stop, pin_edits(session, stop)):
         complain(session)
     check_not_stopped(session, cib, names)
 

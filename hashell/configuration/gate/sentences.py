@@ -58,14 +58,6 @@ def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str
     return f"{lost} {question or 'Do it anyway?'}" if lost else question
 
 
-def moves_by_restart(found: Forecast, intent: Intent) -> list[str]:
-    """The sentence that a restart would move what it restarts, if it would. A stopped resource has no stickiness."""
-    moves = [one for one in found.planned.changes if one.verb == "move"]
-    if not any(without_number(one.resource) in intent.restarts for one in moves):
-        return []
-    return [f"The restart would {actions(moves, groups_of(found))}."]
-
-
 def effect(session: Session, intent: Intent, found: Forecast, planned: Planned) -> str:
     """What the cluster does after a change; after a wait, what it did. That is in `planned`.
 

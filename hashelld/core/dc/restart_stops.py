@@ -2,6 +2,7 @@
 
 - The shell marks the commit of the stop. So every DC finds it in the log, with the configuration before it.
 - The stop ends when two looks in a row find it finished. A shell that is alive comes first, and no clocks are compared.
+- Its pins end in the same way, once the cluster is at rest after the starts.
 - A wrong guess is safe: this only changes the configuration, and the next plan decides what may start.
 """
 
@@ -17,7 +18,7 @@ from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Put
 from hashelld.cib.moves import node_of, placed_as
 from hashelld.cib.resources import is_to_stop, with_members
-from hashelld.cib.restarts import ending_edits, is_restart_stop
+from hashelld.cib.restarts import ending_edits, is_pin, is_restart_stop, unpinning_edits
 from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.constraint import Location
@@ -36,7 +37,7 @@ class _Restart(msgspec.Struct):
     mark: Mark
     before: Cib
     names: list[str]
-    """The resources that it has stopped, or its ban. One that a user has also stopped stays: that may be undone."""
+    """The resources that it has stopped, and its constraints. One that a user has also stopped stays, for an undo."""
     was_finished: bool = False
     """What the last look has found."""
 
@@ -68,8 +69,9 @@ class RestartStops:
         before = self._state.log.cib_at(entry.version.serial - 1)
         if before is None:
             return
-        stops = (key_of(one.object) for one in commit.edits if isinstance(one, Put) and is_restart_stop(one.object))
-        if names := [name for name in stops if not is_to_stop(before.find(name))]:
+        made = (one.object for one in commit.edits if isinstance(one, Put))
+        own = (key_of(one) for one in made if is_restart_stop(one) or is_pin(one))
+        if names := [name for name in own if not is_to_stop(before.find(name))]:
             self._restarts.append(_Restart(commit.author, mark, before, names))
 
     def _forget_ended(self, commit: Commit) -> None:
@@ -85,7 +87,9 @@ class RestartStops:
 
     def deadline(self) -> Millis | None:
         """When the next look is due."""
-        return self._look_ms if any(one.stops_in(self._state.log.cib) for one in self._restarts) else None
+        cib = self._state.log.cib
+        is_open = any(one.stops_in(cib) or unpinning_edits(cib, one.names) for one in self._restarts)
+        return self._look_ms if is_open else None
 
     def on_time(self, now: Millis, *, is_idle: bool) -> None:
         """Look at the stops, if that is due."""
@@ -99,7 +103,8 @@ class RestartStops:
         is_at_rest = is_idle and not any(one.is_under_way for status in statuses for one in status.operations)
         cib = self._state.log.cib
         for restart in self._restarts:
-            is_finished = is_at_rest or all(_has_stopped(cib, item, statuses) for item in restart.stops_in(cib))
+            stops = restart.stops_in(cib)
+            is_finished = is_at_rest or (bool(stops) and all(_has_stopped(cib, item, statuses) for item in stops))
             if is_finished and restart.was_finished:
                 self._end(now, restart)
             restart.was_finished = is_finished
@@ -111,7 +116,7 @@ class RestartStops:
         # A commit under way may end the restart, or even begin the next one.
         if any(one.cib.find(name) != log.cib.find(name) for one in log.unapplied for name in restart.names):
             return
-        edits = ending_edits(restart.before, log.tail.cib, restart.names)
+        edits = ending_edits(restart.before, log.tail.cib, restart.names) or unpinning_edits(log.cib, restart.names)
         if not edits:
             return
         mark = replace(restart.mark, number=restart.mark.number + 1, flags=restart.mark.flags.replace(RESTART, ""))
