@@ -158,7 +158,7 @@ def _commit_stop(session: Session, stop: tuple[Edit, ...], pins: tuple[Edit, ...
         try:
             commit_temporary(session, (*stop, *pins))
         except Refused as refusal:
-            if not (pins and refusal.code == "permission"):
+            if not (pins and refusal.problems[0].code == "permission"):
                 raise
             commit_temporary(session, stop)
 
