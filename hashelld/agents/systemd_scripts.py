@@ -41,7 +41,7 @@ clock() {
 clock
 asking=hashell-asks-systemd patience_ms=$((timeout_ms * 9 / 10))
 # The daemon repeats a monitor itself, and a long probe would hold up other resources.
-case $0 in start | stop) ;; *) patience_ms=$((patience_ms < 2000 ? patience_ms : 2000)) ;; esac
+case $0 in start | stop | release) ;; *) patience_ms=$((patience_ms < 2000 ? patience_ms : 2000)) ;; esac
 patience_end=$((now + patience_ms))
 may_repeat() { clock && [ $now -lt $patience_end ] && sleep 0.1; }
 # Runs systemctl until it keeps its connection to the end. Sets `said` and `code`.
@@ -329,6 +329,14 @@ exit 1
 """
 )
 """Ends with 0 if nothing runs any more: not the unit, what it has triggered, or what is `PartOf` it."""
+
+RELEASE: Final = (
+    _COMMON
+    + r"""
+if [ -e "$order" ] || [ -e "$last" ]; then rm -f "$order" "$last" && tell systemctl daemon-reload; fi
+"""
+)
+"""Removes the drop-ins, and leaves the unit running."""
 
 PROBE: Final = (
     _COMMON

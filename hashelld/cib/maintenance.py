@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import value_of
+
+
+MAINTENANCE: Final = "maintenance"
+LEAVING: Final = "ON"
+"""With this value of `MAINTENANCE`, a primitive keeps running when it is deleted. Commands otherwise write "true".
+
+So whoever ends the maintenance also ends that.
+"""
 
 
 def is_in_maintenance(cib: Cib, node: NodeId) -> bool:

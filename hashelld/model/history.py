@@ -206,6 +206,8 @@ class StopTerms(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, g
     """That of the stop, as written."""
     before: tuple[str, ...] = ()
     """The primitives that stop only after it."""
+    stays: bool = False
+    """Once it is deleted, it is not stopped: its node forgets it."""
 
 
 class NodeStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -40,6 +40,7 @@ def _members(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
 
 ValuePath = Annotated[str, Kind(name="path", help="RESOURCE.NAME or RESOURCE.OPERATION.OPTION", offer=value_paths)]
 WithNodes = Annotated[bool, flag("also delete attributes of nodes")]
+KeepRunning = Annotated[bool, flag("leave the services running, without the cluster")]
 Member = Annotated[
     str, Kind(name="member", help="a primitive, optionally followed by before MEMBER or after MEMBER", offer=_members)
 ]
@@ -108,7 +109,7 @@ def configure_modgroup(session: Session, group: GroupRef, action: Membership, me
 def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascade: Cascade = False) -> Outcome:
     """Dissolve groups but keep their members.
 
-    This is refused while other objects refer to the group.
+    This is refused while other objects refer to the group. If a running member would move, you have to confirm that.
     """
     edits = attempt(lambda: change.delete(session.draft.cib, (group, *more), cascade=cascade))
     return change_draft(session, edits, stated((group, *more), "is dissolved."))
@@ -119,18 +120,29 @@ def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascad
     "delete",
     aliases=("rm",),
     destroys=True,
-    examples=("configure delete web", "configure delete web --cascade"),
+    examples=("configure delete web", "configure delete web --cascade", "configure delete web --keep-running"),
     in_web=True,
 )
-def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False) -> Outcome:
+def configure_delete(
+    session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False, keep_running: KeepRunning = False
+) -> Outcome:
     """Delete resources, constraints and other objects.
 
-    The cluster stops running resources first. In maintenance they keep running, and stay in `status`.
+    The cluster stops a deleted primitive. In maintenance it does so afterwards, unless `resource cleanup` forgets it.
+    The members of a deleted group stay configured, and may end up on different nodes. So if the group is running, you
+    have to confirm that, also in a script. To stop and delete them too, name them.
+
+    With --keep-running, resources leave the cluster with their members and constraints, and nothing is stopped. If the
+    command is interrupted, repeat it. See "Take a service out of the cluster" in hashell-services(7).
 
     The command is refused if other objects refer to them; --cascade or --force changes or deletes those objects too. A
     stopped primitive takes its locations along. At a terminal, that holds for all that refers to a stopped primitive,
     a group or a clone; outside a draft, you are asked first.
     """
+    if keep_running:
+        from hashell.configuration.leaving import leave
+
+        return leave(session, (id_, *more), cascade=cascade or session.options.force)
     cascade = cascade or session.options.force or agree_on_cascade(session, (id_, *more))
     edits = attempt(lambda: change.delete(session.draft.cib, (id_, *more), cascade=cascade))
     gone = [edit.id for edit in edits if isinstance(edit, Delete)]

@@ -92,15 +92,33 @@ def _resources_and_nodes(scope: Scope, before: tuple[str, ...]) -> Offers:
     return (*resource_candidates(scope, before), *node_candidates(scope, before))
 
 
+def _is_left_running(scope: Scope, name: str, _before: tuple[str, ...]) -> bool:
+    """Is it deleted, and does a node still run it?"""
+    if scope.cib().find(name) is not None or name in scope.node_names():
+        return False
+    return any(name in map(without_number, view.status.started) for view in scope.status().nodes)
+
+
 ResourceOrNode = Annotated[
     str,
-    Kind(name="resource", help="a resource's id, or a node's name", offer=_resources_and_nodes, is_known_only=True),
+    Kind(
+        name="resource",
+        help="a resource's id, or a node's name",
+        offer=_resources_and_nodes,
+        is_known_only=True,
+        accepts=_is_left_running,
+    ),
 ]
 
 
 def _meant(session: Session, first: str | None, node: NodeId | None) -> tuple[ResourceId | None, NodeId | None]:
-    """The resource and the node; a single word that is no resource names the node."""
-    if first is not None and node is None and not isinstance(session.applied().cib.find(first), Resource):
+    """The resource and the node; a single word that is no resource may name the node."""
+    if (
+        first is not None
+        and node is None
+        and first in session.node_names()
+        and not isinstance(session.applied().cib.find(first), Resource)
+    ):
         return None, NodeId(first)
     return (None if first is None else ResourceId(first)), node
 
@@ -137,6 +155,8 @@ def resource_cleanup(
 
     The cluster then probes the resources to find out where they are running. By default, the command applies to all
     resources that have failed, on all nodes. You can also give just a node.
+
+    If you name a deleted resource that was left running, as in maintenance, the cluster forgets it and never stops it.
 
     If you have stopped or removed a service by hand because its agent no longer works, name its node and add `--force`.
     It then counts as stopped there, unless the node still sees its process. Without a resource, this applies to deleted

@@ -12,6 +12,7 @@ from hashell.configuration.checks import check_commit, check_preview
 from hashell.configuration.gate.addresses import taken_addresses
 from hashell.configuration.gate.cautions import cautions
 from hashell.configuration.gate.fencing import fencing_warning, lost_files_warning
+from hashell.configuration.gate.groups import drift_warning
 from hashell.configuration.gate.refusals import refuse_impossible
 from hashell.configuration.gate.sentences import deed_of
 from hashell.configuration.masking import shown_pair
@@ -79,6 +80,7 @@ def preview(session: Session, intent: Intent) -> Planned:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
     warnings += (fencing,) if (fencing := fencing_warning(session, intent)) else ()
+    warnings += (drift,) if (drift := drift_warning(session, intent)) else ()
     warnings += tuple(lost_files_warning(session, intent).splitlines())
     warnings += tuple(one.text for one in taken_addresses(session, intent, set()))
     try:

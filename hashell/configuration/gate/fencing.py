@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import NoReturn
 
+from hashell.configuration.gate.groups import drift_warning
 from hashell.errors import HashellError, Refused
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
@@ -69,7 +70,7 @@ def to_confirm(session: Session, intent: Intent, harm: str = "") -> str:
         _refuse(session, lost)
     if options.yes and options.is_force_given is None and not session.is_in_procedure:
         return ""
-    warning = f"{fencing_warning(session, intent)} {harm}".strip()
+    warning = " ".join(filter(None, (fencing_warning(session, intent), drift_warning(session, intent), harm)))
     if warning and (options.yes or session.is_in_procedure or not session.is_interactive):
         _refuse(session, warning)
     return warning

@@ -52,8 +52,12 @@ def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str
     deleted = [] if question else [name for name in nowhere if found.cib.find(without_number(name)) is None]
     others = replace(found.planned, nowhere=tuple(name for name in nowhere if name not in deleted))
     if deleted:
+        from hashelld.policy.active import observed
+
         verb, pronoun = ("is", "it") if len(deleted) == 1 else ("are", "them")
-        question = f"{shortened(deleted, NAMED_MAX)} {verb} running. Stop and delete {pronoun}?"
+        is_unmanaged = any(one.id in deleted and not one.is_managed for one in observed(found.before).primitives())
+        hint = f" To leave {pronoun} running, use configure delete --keep-running." if is_unmanaged and found.before.is_of_hashelld else ""
+        question = f"{shortened(deleted, NAMED_MAX)} {verb} running.{hint} Stop and delete {pronoun}?"
     lost = " ".join((*dangers, losses(others, "would", groups_of(found)))).strip()
     return f"{lost} {question or 'Do it anyway?'}" if lost else question
 

@@ -478,7 +478,9 @@ def _unmanaged(facts: Facts) -> Iterator[Finding]:
         subjects = (name,) if len(loose) == len(parts) else names
         text = f"{some(subjects)} {by_count(len(subjects), 'is', 'are')} not managed"
         command = f"resource manage {' '.join(subjects)}"
-        if any(one.failures for one in loose):
+        if loose[0].is_removed:
+            text, command = f"{name} is deleted, but still runs; a cleanup forgets it", f"resource cleanup {name}"
+        elif any(one.failures for one in loose):
             command = f"resource cleanup {name}"
         elif kept := next((one for one in (name, *names) if _is_in_maintenance(facts, one)), ""):
             command = f"maintenance off {kept}"

@@ -43,6 +43,7 @@ from hashelld.core.lrm.queues import (
     StatusChanged,
     resource_of,
 )
+from hashelld.core.lrm.releases import unit_release
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
     UNRECORDED,
@@ -211,6 +212,9 @@ class Lrm(Schedule):
         self._late.on_time(now)
         self.advice.on_time(now)
         self._out += self.disks.on_time(now)
+        for resource in sorted(one for one in self.started.leaving if one not in self._queues):
+            self._out += unit_release(self.started.record_of(resource), self._next_run)
+            self._forget(now, wall_ms, resource)
         for trial in self._unasked.take_trials(now):
             if not (jobs := self._queue(resource_of(trial)).jobs):
                 jobs.append(Job(trial, None, now))
@@ -244,6 +248,7 @@ class Lrm(Schedule):
         monitors continue.
         """
         if resource is not None:
+            self.started.let_go(resource, self._settings.node)
             meant = {known for known in self._history.resources() if resource in (known, without_number(known))}
         else:
             meant = set(self._history.resources() if is_refresh else self._history.failed())

@@ -1,7 +1,8 @@
 """What this node has started or found running (hashelld-safety(7), A node remembers what it runs).
 
 Rule: a record begins before the start, or with the probe that finds the instance. It ends with a stop, or with a probe
-that has used it and finds nothing. Until then, agents get what it says, whatever is configured.
+that has used it and finds nothing, or when the administrator takes the service out of the cluster. Until then, agents
+get what it says, whatever is configured.
 """
 
 from __future__ import annotations
@@ -34,6 +35,7 @@ from hashelld.model.history import (
     StopTerms,
 )
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.resource import Primitive
 from hashelld.model.secrecy.references import referred
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.wire.started import StartRecord
@@ -61,6 +63,8 @@ class Started:
         self._replaced: dict[ResourceId, StartRecord | None] = {}
         """For each start or promotion under way, the record before it."""
         self._unwritten: dict[ResourceId, StartRecord | None] = {}
+        self.leaving: set[ResourceId] = set()
+        """The deleted instances that keep running, and are to be forgotten."""
         for resource, record in self._records.items():
             table.agents.put(resource, record.agent)
             self._report(resource, record.terms)
@@ -132,6 +136,15 @@ class Started:
             if changed is None or without_number(resource) in changed:
                 terms = self._configured.added_to(record.terms, resource, record.agent)
                 self._set(resource, replace(record, terms=terms))
+        self.leaving = {name for name, one in self._records.items() if one.terms.stays and self._is_deleted(name)}
+
+    def let_go(self, name: ResourceId, node: NodeId) -> None:
+        """A cleanup names a resource. If it is deleted and was left running, it is forgotten; not if a stop is due."""
+        if self._is_deleted(name) and self._configured.spares_deleted(node):
+            self.leaving.update(one for one in self._records if name in (one, without_number(one)))
+
+    def _is_deleted(self, resource: ResourceId) -> bool:
+        return not isinstance(self.cib.find(without_number(resource)), Primitive)
 
     def as_started(self, action: Action) -> Action:
         """The action for the instance as it runs: the configuration may have changed since its start."""
@@ -283,6 +296,7 @@ class Started:
         """The instance has stopped."""
         self.active.pop(resource, None)
         self._unprobed.discard(resource)
+        self.leaving.discard(resource)
         self._set(resource, None)
 
     def _define(self, action: Action, terms: StopTerms, *, is_doubtful: bool = False) -> None:

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from hashelld.cib.document import Cib
+from hashelld.cib.document import RSC_DEFAULTS, Cib
+from hashelld.cib.maintenance import LEAVING, MAINTENANCE, is_in_maintenance
+from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.stop_order import stopped_after
 from hashelld.model.agents.units import FOLLOWS_UNIT
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.history import StopTerms
-from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.node import Node
-from hashelld.model.resource import Agent, Primitive
+from hashelld.model.resource import Agent, Primitive, value_of
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.attributes import Attributes
-from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
+from hashelld.policy.rules import Facts
+from hashelld.policy.settings import DEFAULT_TIMEOUT_MS, truth
 from hashelld.policy.state.operations import single_operation
 
 
@@ -21,7 +24,7 @@ class ConfiguredTerms:
     """The terms in one configuration."""
 
     def __init__(self, cib: Cib, wall_ms: int) -> None:
-        self.cib = cib
+        self.cib, self._wall_ms = cib, wall_ms
         self._attributes = Attributes(cib, wall_ms, is_own=True)
 
     def added_to(self, known: StopTerms, resource: ResourceId, started_with: Agent) -> StopTerms:
@@ -47,7 +50,16 @@ class ConfiguredTerms:
             written=written if agent == started_with else known.written,
             on_fail=stop.on_fail,
             before=(*later, *former),
+            stays=value_of(source.meta, MAINTENANCE) == LEAVING,
         )
+
+    def spares_deleted(self, node: NodeId) -> bool:
+        """Does the cluster leave a deleted resource running on this node?"""
+        settings = properties(self.cib)
+        meta = dict(self._attributes.defaults(RSC_DEFAULTS, Facts(self._wall_ms)))
+        is_paused = settings.is_in_maintenance or truth(meta.get(MAINTENANCE), default=False)
+        is_managed = truth(meta.get("is-managed"), default=settings.is_managed_by_default)
+        return is_paused or is_in_maintenance(self.cib, node) or not (is_managed and settings.stops_removed)
 
     def has_default_timeout(self, resource: ResourceId, operation: str) -> bool:
         """Does the configuration give this operation no timeout?"""

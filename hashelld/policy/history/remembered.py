@@ -27,6 +27,7 @@ def deleted_on(notes: Observation, node: Node) -> list[Item]:
         is_deleted = is_remembered(node, name) and not is_configured(notes.situation, name)
         if is_deleted and (item := item_of(notes, name, node)) is not None and item.is_removed:
             item.ops = _operations(terms) if terms.stop_ms else item.ops
+            item.is_managed &= not terms.stays
             found.append(item)
     return found
 

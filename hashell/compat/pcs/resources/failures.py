@@ -17,7 +17,8 @@ def _read(job: Job) -> tuple[str, dict[str, str]]:
     settings = pairs(word for word in (*job.words, *older) if "=" in word)
     if (node := settings.get("node")) and job.cib.node(NodeId(node)) is None and job.cib.find(node) is None:
         raise PcsRefused(f"Node '{node}' does not appear to exist in configuration")
-    if name and resource_in(job.cib, without_number(name)) is None:
+    is_unknown = name and resource_in(job.cib, without_number(name)) is None
+    if is_unknown and not (job.is_live and any(name in one.status.started for one in job.view().nodes)):
         raise PcsRefused(f"Resource '{name}' not found")
     name = without_number(name)
     return (name if job.has("--strict") else outermost_of(job.cib, name)), settings

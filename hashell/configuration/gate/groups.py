@@ -1,0 +1,49 @@
+"""A change that dissolves a running group needs a confirmation, also in a script: its members would drift apart."""
+
+from __future__ import annotations
+
+from hashell.errors import HashellError
+from hashell.session.draft import edited
+from hashell.session.intent import Intent
+from hashell.session.session import Session
+from hashelld.cib.edit import Delete
+from hashelld.model.ids import without_number
+from hashelld.model.resource import Group
+from hashelld.model.unplannable import Unplannable
+from hashelld.model.wording import listed
+
+
+def drift_warning(session: Session, intent: Intent) -> str:
+    """Which running groups a change dissolves, and what the cluster then does; else empty.
+
+    Whoever types `ungroup`, or uses another cluster's program, means just that. They are asked only if a member would
+    move or stop at once.
+    """
+    deleted = [edit.id for edit in intent.edits if isinstance(edit, Delete)]
+    if not (deleted and session.client.has_cluster) or session.is_in_procedure:
+        return ""
+    cib = session.applied().cib
+    if not (groups := [one for one in map(cib.find, deleted) if isinstance(one, Group)]):
+        return ""
+    from hashell.configuration.gate.sentences import would
+    from hashell.planning.forecast.consequences import forecast
+    from hashell.planning.forecast.preview import active
+
+    try:
+        planned = forecast(session.applied_view(), intent, session.running.meant_to_stop).planned
+        running = {without_number(name) for name, _, _ in active(session.applied_view())}
+    except (HashellError, Unplannable):
+        return ""
+    after, options = edited(cib, intent.edits), session.options
+    is_meant = options.is_crm or options.is_force_given is not None or "ungroup" in session.command_line.split()[:2]
+    disturbed = {without_number(one.resource) for one in planned.changes}
+    told = []
+    for group in groups:
+        members = [name for name in group.members if name in running and after.find(name) is not None]
+        parents = [after.parent_of(name) for name in members]
+        is_loose = len(members) > 1 and not all(isinstance(one, Group) and one is parents[0] for one in parents)
+        if is_loose and not (is_meant and disturbed.isdisjoint(members)):
+            told.append(
+                f"The group {group.id} is running. Without it, {listed(members)} may end up on different nodes."
+            )
+    return " ".join((*told, would(planned))).strip() if told else ""
