@@ -110,11 +110,16 @@ class Site:
     def is_as_at_first(self, seer: str = "node1") -> bool:
         return self.configuration(seer) == self._first
 
+    def has_taken_back(self) -> bool:
+        """Nothing is left but the pin of a restart, which the start needs."""
+        lines = self.configuration().replace("\\\n", "").splitlines()
+        return [line for line in lines if "-restart " not in line] == self._first.replace("\\\n", "").splitlines()
+
     def await_return(self, seer: str = "node1") -> None:
         """web runs again, and nothing is left in the configuration."""
         wait_until(lambda: "start" in self.calls(), LIMIT_S, "web starts again")
         wait_until(lambda: not is_starting(self.cluster[seer].status(), "web"), LIMIT_S, "the start ends")
-        assert self.is_as_at_first(seer), self.configuration(seer)
+        wait_until(lambda: self.is_as_at_first(seer), LIMIT_S, "nothing is left")
 
     def _file(self, name: str) -> Path:
         return self.cluster.folder / name

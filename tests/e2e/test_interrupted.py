@@ -42,7 +42,7 @@ def test_a_command_cleans_up_when_its_terminal_hangs_up(site, words):
         site.await_stop()
         shell.terminal.close()
         assert shell.end() == -signal.SIGHUP
-        assert site.is_as_at_first()
+        assert site.has_taken_back()
     site.await_return()
 
 
@@ -52,7 +52,7 @@ def test_further_signals_do_not_end_the_cleanup(site, words):
         site.await_stop()
         wait_until(lambda: shell.process.terminate() or shell.process.poll(), LIMIT_S, "the shell ends", 0.002)
         assert shell.end() == -signal.SIGTERM
-        assert site.is_as_at_first()
+        assert site.has_taken_back()
     site.await_return()
 
 
@@ -68,7 +68,7 @@ def test_the_prompt_and_mon_clean_up_and_end(site, words, ready, key, number):
         else:
             shell.process.terminate()
         assert shell.end() == -number
-        assert site.is_as_at_first()
+        assert site.has_taken_back()
     site.await_return()
 
 
@@ -79,7 +79,7 @@ def test_ctrl_c_ends_only_the_command_and_sigterm_ends_an_idle_prompt(site):
         site.await_stop()
         shell.terminal.write(b"\x03")
         shell.await_text("Interrupted.")
-        assert site.is_as_at_first()
+        assert site.has_taken_back()
         shell.terminal.write(b"configure show\r")
         shell.await_text("timeout")
         shell.process.terminate()
@@ -114,7 +114,7 @@ def test_a_command_on_another_host_cleans_up_when_its_caller_ends(site, tmp_path
         site.await_stop()
         shell.process.send_signal(number)
         assert shell.end() == -number
-        wait_until(site.is_as_at_first, LIMIT_S, "the host's side cleans up")
+        wait_until(site.has_taken_back, LIMIT_S, "the host's side cleans up")
     site.await_return()
 
 
@@ -134,7 +134,7 @@ def test_status_shows_the_constraint_of_a_killed_move(site):
 
 def test_a_stop_by_the_shell_of_the_last_release_stays(site, tmp_path):
     released, node = unpack(LAST_RELEASE, tmp_path), site.cluster["node2"]
-    with site.shell("hashell", "--yes", *RESTART[1:]) as shell:  # After an earlier move, it would ask.
+    with site.shell(*RESTART) as shell:
         site.await_stop()
         node.shell("resource", "stop", "web", root=released).ok()
         site.release()

@@ -20,7 +20,7 @@ from tests.sim.obstacles.site import NODES, Site, site_after
 from tests.sim.scenarios.steps import starts
 
 
-pytestmark = pytest.mark.gate
+pytestmark = pytest.mark.release
 
 ALONE = ("configure delete store-first proxy-last proxy-with-shop shop-home front",)
 LOOSE = (*ALONE, "configure rsc_defaults resource-stickiness=0")
@@ -62,6 +62,7 @@ def test_a_script_does_not_dissolve_a_running_group_without_a_confirmation(befor
     assert site.session().applied().cib.find("shop")
 
 
+@pytest.mark.gate
 def test_crm_does_not_scatter_a_group(capsys):
     assert not lines.run(without_yes(site_after(*LOOSE)), "configure delete shop")
     assert "group shop is running" in capsys.readouterr().err
@@ -75,6 +76,7 @@ def test_the_group_of_a_clone_counts_too():
         run_line(without_yes(site), "configure delete shops shop")
 
 
+@pytest.mark.gate
 def test_a_user_at_a_terminal_is_asked_once_and_told_what_would_move():
     questions: list[str] = []
     with pytest.raises(Refused):
@@ -171,6 +173,7 @@ def interrupted_site() -> Site:
     return site
 
 
+@pytest.mark.gate
 def test_it_can_be_repeated_after_an_interruption():
     site = interrupted_site()
     begun_ms = site.world.timeline.now
@@ -215,6 +218,7 @@ def test_a_cleanup_forgets_a_deleted_resource_that_was_left_running(sparing, end
     assert (site.nodes("lone"), "lone" in known(site)) == (["n2"], False)
 
 
+@pytest.mark.gate
 def test_the_hint_for_a_deleted_resource_that_keeps_running_works():
     site = site_after("configure property stop-orphan-resources=false", "configure delete lone --cascade")
     before = site_after().run("check").state

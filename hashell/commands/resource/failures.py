@@ -96,7 +96,7 @@ def _is_left_running(scope: Scope, name: str, _before: tuple[str, ...]) -> bool:
     """Is it deleted, and does a node still run it?"""
     if scope.cib().find(name) is not None or name in scope.node_names():
         return False
-    return any(name in map(without_number, view.status.started) for view in scope.status().nodes)
+    return any(without_number(one) == name for view in scope.status().nodes for one in view.status.started)
 
 
 ResourceOrNode = Annotated[

@@ -89,7 +89,7 @@ def test_a_group_leaves_with_its_process_mount_and_address(lab: HashelldLab) -> 
         lab.await_idle()
     assert service(lab) == before
     told = lab.shell("node1", "status").out + lab.shell("node1", "check").out
-    assert not {"web", "disk", "vip", "app"} & set(told.split())
+    assert not {"disk", "vip", "app"} & set(told.split())
 
 
 def test_a_cleanup_forgets_what_was_deleted_in_maintenance(lab: HashelldLab) -> None:

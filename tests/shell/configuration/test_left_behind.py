@@ -56,7 +56,7 @@ def test_what_leaves_a_stopped_parent_stays_stopped(lines: tuple[str, ...], tmp_
 def test_members_are_named_and_stay_unmanaged() -> None:
     shell = Shell()
     shell.run("resource unmanage apps")
-    assert said(shell, "configure delete apps").text == "Deleted apps. cache and queue are still configured."
+    assert said(shell, "configure delete apps --yes").text == "Deleted apps. cache and queue are still configured."
     assert not any(one.is_managed for one in instances(shell.session, ("cache", "queue")))
 
 
