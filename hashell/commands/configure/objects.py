@@ -140,7 +140,7 @@ def configure_delete(
     a group or a clone; outside a draft, you are asked first.
     """
     if keep_running:
-        from hashell.configuration.leaving import leave
+        from hashell.commands.configure.leaving import leave
 
         return leave(session, (id_, *more), cascade=cascade or session.options.force)
     cascade = cascade or session.options.force or agree_on_cascade(session, (id_, *more))
