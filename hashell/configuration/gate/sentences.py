@@ -52,18 +52,15 @@ def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str
     deleted = [] if question else [name for name in nowhere if found.cib.find(without_number(name)) is None]
     others = replace(found.planned, nowhere=tuple(name for name in nowhere if name not in deleted))
     if deleted:
+        from hashelld.policy.active import observed
+
         verb, pronoun = ("is", "it") if len(deleted) == 1 else ("are", "them")
-        question = f"{shortened(deleted, NAMED_MAX)} {verb} running. Stop and delete {pronoun}?"
+        parts = (one for one in observed(found.before).primitives() if one.id in deleted)
+        is_unmanaged = found.before.is_of_hashelld and any(not one.is_managed for one in parts)
+        hint = f" To leave {pronoun} running, use configure delete --keep-running." if is_unmanaged else ""
+        question = f"{shortened(deleted, NAMED_MAX)} {verb} running.{hint} Stop and delete {pronoun}?"
     lost = " ".join((*dangers, losses(others, "would", groups_of(found)))).strip()
     return f"{lost} {question or 'Do it anyway?'}" if lost else question
-
-
-def moves_by_restart(found: Forecast, intent: Intent) -> list[str]:
-    """The sentence that a restart would move what it restarts, if it would. A stopped resource has no stickiness."""
-    moves = [one for one in found.planned.changes if one.verb == "move"]
-    if not any(without_number(one.resource) in intent.restarts for one in moves):
-        return []
-    return [f"The restart would {actions(moves, groups_of(found))}."]
 
 
 def effect(session: Session, intent: Intent, found: Forecast, planned: Planned) -> str:
