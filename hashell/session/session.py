@@ -364,7 +364,6 @@ class Session:
         requests: tuple[wire.Request, ...] = (),
         events: tuple[Event, ...] = (),
         stops: tuple[str, ...] = (),
-        restarts: tuple[str, ...] = (),
         question: str = "",
         warnings: tuple[str, ...] = (),
     ) -> None:
@@ -373,7 +372,7 @@ class Session:
         This is needed for a change of several steps, and for one that is not a request, a file or the draft.
         """
         intent = Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
-        self._admit(msgspec.structs.replace(intent, stops=stops, restarts=restarts, warnings=warnings))
+        self._admit(msgspec.structs.replace(intent, stops=stops, warnings=warnings))
         if not (edits or requests):  # Now, because the command may stop the daemon.
             self.marking.record(self.client, self.command_line)
 

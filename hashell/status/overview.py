@@ -26,7 +26,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
-from hashelld.cib.restarts import restarting
+from hashelld.cib.restarts import is_pin, restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.io.plans.effort import bounded
@@ -128,7 +128,7 @@ def report_of(
                 is_ban=is_ban(c),
             )
             for c in moves_of(cib)
-            if not has_expired(c, view.now_ms)
+            if not (has_expired(c, view.now_ms) or is_pin(c))
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
         tickets=ticket_lines(view),

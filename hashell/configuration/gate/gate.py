@@ -108,12 +108,12 @@ class Gate:
         if found is None or not is_asked:
             return None, intent.question
         from hashell.configuration.gate.cautions import dangers
-        from hashell.configuration.gate.sentences import loss_question, moves_by_restart
+        from hashell.configuration.gate.sentences import loss_question
         from hashell.planning.forecast.renames import restarts_by_renames
 
         sentences = (f"{capitalized(text)}." for text in dangers(found))
         restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
-        return found, loss_question(found, (*moves_by_restart(found, intent), *restarts, *sentences), intent.question)
+        return found, loss_question(found, (*restarts, *sentences), intent.question)
 
     def _ask_again(self, session: Session, intent: Intent, agreed: Forecast) -> Forecast | None:
         """After an answer: plan anew, and ask if that is worse than what the user has agreed to. Returns the plan."""
