@@ -366,6 +366,8 @@ class DemoMachines(Machines):
 
     def service(self, verb: str, node: str) -> Ended:
         """Have the demo start or stop the daemon of a node."""
+        if verb.startswith("--no-block"):
+            return Ended(code=0)
         self.require_service(verb, (node,))
         self._session.intend(f"{verb} hashelld on {node}")
         try:

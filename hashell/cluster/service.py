@@ -53,6 +53,6 @@ PLAIN: Final = Service()
 
 def service_script(verb: str, service: Service = PLAIN) -> Script:
     """Runs `systemctl VERB`; to start or enable the service, it is created first if it is missing."""
-    is_made = verb in ("start", "enable", "enable --now")
+    is_made = verb in ("start", "--no-block start", "enable", "enable --now")
     file = f"{_UNITS}/{TEMPLATE if service.instance else UNIT}" if is_made else ""
     return _SERVICE.given(verbs=verb.split(), unit=service.unit, unit_file=file, is_template=bool(service.instance))

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashell.planning import whatif
 from hashell.planning.readiness.voters import electorate_of
 from hashelld.cib.maintenance import may_leave_running
+from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import is_quorum, is_shrinking
@@ -24,6 +25,13 @@ def leaving(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
         return replace(view, has_quorum=view.has_quorum and _has_quorum(status, view))
 
     return (ask_to_leave,)
+
+
+def emptied(view: ClusterView, status: StatusIs, nodes: tuple[str, ...]) -> tuple[str, ...]:
+    """The nodes that leave; or all, if the others would only start resources to stop them without quorum."""
+    (ask_to_leave,) = leaving(status, nodes)
+    goes_on = ask_to_leave(view).has_quorum or properties(view.cib).no_quorum not in (NoQuorum.STOP, NoQuorum.SUICIDE)
+    return nodes if goes_on else tuple(one.node for one in view.nodes)
 
 
 def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:

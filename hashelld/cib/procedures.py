@@ -24,6 +24,7 @@ class Procedure(enum.Enum):
     REPLACE = "replace"
     ROLLING = "rolling"
     RECONFIGURE = "reconfigure"
+    RESTART = "restart"
     ARBITER = "arbiter"
     SBD = "sbd"
     RESTORE = "restore"

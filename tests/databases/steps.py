@@ -127,6 +127,26 @@ def full_restart(day: Day) -> None:
     day.settle()
 
 
+def stop_and_start_all(day: Day) -> None:
+    """Nobody helps, and the primary stays. Where all servers take writes, the address may choose another."""
+    old, first = day.primary, day.stack.names[0]
+    writers = {node for node, server in day.servers.look().items() if server.writes_with}
+    day.stack.shell(first, "--yes", "cluster", "stop", "--all").ok()
+    if left := [*day.servers.look(), *day.stack.network.holders()]:
+        raise Broken(f"the daemons have ended, but a server or the address is left on {', '.join(left)}")
+    day.stack.shell(first, "cluster", "start", "--all").ok()
+    day.settle()
+    if day.primary not in writers:
+        raise Broken(f"the primary was {old}, and is {day.primary}")
+    _expect_no_failure(day)
+
+
+def restart_all(day: Day) -> None:
+    with _undisturbed(day):
+        day.hashell("--yes", "cluster", "restart", "--all")
+        day.settle()
+
+
 def lagging_favourite(day: Day) -> None:
     """The standby with the best score lacks acknowledged rows when the primary dies. PAF must promote the other."""
     favourite, other = day.successors
@@ -200,7 +220,8 @@ def _lose(day: Day, accident: Callable[[str], object]) -> None:
 
 
 def _readmit(day: Day, node: str) -> None:
-    day.settle(without=node)
+    if len(day.stack.names) > 2:  # A pair has no standby now.
+        day.settle(without=node)
     day.wait(lambda: f"resource rebuild {CLONE} {node}" in day.controls.describe(), "the status names the rebuild")
     day.database.rebuild(node)
 

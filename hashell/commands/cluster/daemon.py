@@ -5,11 +5,14 @@ They work without a running daemon: hashelld.toml names the nodes. They act on t
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Annotated, Final
 
 from hashell.client.port import Ended
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.machines import Machines, machines_of
+from hashell.cluster.procedures.recording import recorded
+from hashell.cluster.procedures.together import announced, in_maintenance
 from hashell.cluster.rejoin import await_rejoin
 from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.waiting import await_status
@@ -18,21 +21,21 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.planning.disturbance import disturbing, keeps_failing, unproven
 from hashell.planning.forecast.preview import left_running
 from hashell.planning.heard import heard_nodes
+from hashell.planning.membership import joining, leaving
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.waiting.wait import settle_stage
 from hashell.session.retry import Clock, NotYet
-from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
+from hashelld.cib.procedures import Procedure, record_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import resource_names_of
 from hashelld.cib.view import Event
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed, stated
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import Cleanup, StatusIs
+from hashelld.wire.leaving import LEAVING
 from hashelld.wire.work import MEND_PLANNING
 
 
@@ -67,7 +70,7 @@ def cluster_start(session: Session, *nodes: Machine, all_: AllMachines = False) 
 def cluster_stop(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Stop the daemon on nodes, by default on this one.
 
-    Their resources move away or stop first.
+    Their resources first move to the nodes that stay, or stop. Nothing starts on any of the nodes that leave.
 
     Like start, restart, enable and disable, this acts on hashelld.service. In the demo it acts on the demo's daemons.
     It is refused if the shell talks to another daemon (--socket), or works on a file or a shadow.
@@ -84,11 +87,11 @@ def cluster_stop(session: Session, *nodes: Machine, all_: AllMachines = False) -
 def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Restart the daemon on nodes, by default on this one.
 
-    Their resources move away or stop first.
-
-    Nodes restart one at a time. Each must rejoin within 2min (or the time given with --wait), and the resources of
-    both nodes must have started, before the next restarts. The command stops at the first failure. With --force, it
-    neither waits nor stops. To patch or reboot nodes, use `cluster rolling`.
+    With one node, its resources move away or stop first. Several nodes restart one at a time in maintenance mode, so
+    their resources keep running, without monitoring or failover. Each must rejoin within 2min (or the time given with
+    --wait) before the next restarts. The command stops at the first failure. With --force, it neither waits nor stops.
+    If a node does not come back, the maintenance lasts until you repeat the command. To move the resources instead, or
+    to patch or reboot nodes, use `cluster rolling`.
     """
     return _unit(session, "restart", nodes, is_all=all_)
 
@@ -137,23 +140,24 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     names = machines.all_nodes() if is_all else nodes or machines.default_nodes(verb)
     if verb == "stop":
         names = _remotes_first(session, names)
+    status = _status_with_dc(session)
     question = warning = ""
-    takes_turns = verb == "restart" and len(names) > 1 and not session.options.force
-    if verb in ("stop", "restart"):
+    is_held = verb == "restart" and status is not None and (len(names) > 1 or _is_resumed(session))
+    if verb in ("stop", "restart") and not is_held:
         _refuse_kept(session, names)
-        question = _about_turns(session, names) if takes_turns else _about_loss(session, names, is_all=is_all)
+        question = _about_loss(session, names, is_all=is_all) if verb == "stop" or len(names) == 1 else ""
         warning = _about_reset(session, names) if verb == "stop" else ""
     machines.runner().require_root(names)
-    session.intend(
-        _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
-        events=_events(session, verb, names),
-        stops=_running(session, names) if verb in ("stop", "restart") else (),
-        question=question and f"{warning} {question}".strip(),
-    )
-    if takes_turns:
-        answers = _restart_in_turns(session, machines, names)
+    if is_held:
+        answers = _restart_held(session, machines, names)
     else:
-        answers = [(node, _service(session, machines, verb, node)) for node in names]
+        session.intend(
+            _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
+            events=_events(session, verb, names),
+            stops=_running(session, names) if verb in ("stop", "restart") else (),
+            question=question and f"{warning} {question}".strip(),
+        )
+        answers = _carry_out(session, machines, verb, names, status)
     text = _DONE[verb].format(listed(names))
     if warning:
         text += f" {warning}"
@@ -184,31 +188,69 @@ def _remotes_first(session: Session, names: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def _service(session: Session, machines: Machines, verb: str, node: str) -> Ended:
-    with session.progress.waiting(f"{_DOING.get(verb, 'disabling')} hashelld on {node}"):
+    with session.progress.waiting(f"{_DOING.get(verb.split()[-1], 'disabling')} hashelld on {node}"):
         return machines.service(verb, node)
+
+
+def _status_with_dc(session: Session) -> StatusIs | None:
+    with suppress(HashellError):
+        if session.status().dc and session.status().quorum.has_quorum:
+            return session.status()
+    return None
+
+
+def _carry_out(
+    session: Session, machines: Machines, verb: str, names: tuple[str, ...], status: StatusIs | None
+) -> Answers:
+    """Several daemons start or stop together, or some would take the resources of the others."""
+    if verb == "restart" and len(names) > 1:
+        return _restart_in_turns(session, machines, names)
+    online = tuple(name for name in names if status is not None and is_member(status, name))
+    if verb == "stop" and len(online) > 1 and status is not None and status.lacked_by.get(LEAVING) == ():
+        order = tuple(sorted(names, key=online.__contains__))
+        with announced(session, online) as is_empty:
+            # The last node holds the announcement. It waits for the others, unless one of them may hang.
+            return _together(session, machines, verb, order, order[:-1] if is_empty else order)
+    return _together(session, machines, verb, names, names if verb in ("start", "stop") and len(names) > 1 else ())
+
+
+def _together(
+    session: Session, machines: Machines, verb: str, names: tuple[str, ...], at_once: tuple[str, ...]
+) -> Answers:
+    for node in at_once:
+        _service(session, machines, f"--no-block {verb}", node)
+    return [(node, _service(session, machines, verb, node)) for node in names]
+
+
+def _is_resumed(session: Session) -> bool:
+    return record_of(session.applied().cib, Procedure.RESTART) is not None
+
+
+def _restart_held(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:
+    """Restart daemons while the resources keep running. A maintenance that the user has begun stays."""
+    deed = f"restart hashelld on {listed(names)} in maintenance mode: resources keep running, unmonitored"
+    if properties(session.applied().cib).is_in_maintenance and not _is_resumed(session):
+        session.intend(deed, stops=_running(session, names))
+        return _restart_in_turns(session, machines, names)
+    with recorded(session, Procedure.RESTART, again=f"cluster restart {' '.join(names)}") as run:
+        session.intend(deed, requests=tuple(Cleanup(node=NodeId(name)) for name in names))  # They forget failures.
+        with in_maintenance(session, run, names, _rejoin_s(session)):
+            return _restart_in_turns(session, machines, names)
 
 
 def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:
     """Restart one daemon after the other. Raises `Failed` at the first that fails, or does not join again."""
+    if session.options.force:
+        return [(node, _service(session, machines, "restart", node)) for node in names]
     answers: Answers = []
-    failing = frozenset[str]()
     for at, node in enumerate(names):
         session.forget()
-        try:
-            status, view = session.status(), session.applied_view()
-        except HashellError:
-            before = None  # No cluster is known that the node could join.
-        else:
-            failing = unproven(view, failing) if at else keeps_failing(view)
-            before = disturbing(status, view, failing, nodes=names[at : at + 2])
-            session.running.stages += (before,)
+        before = _status_with_dc(session)
         ended = _service(session, machines, "restart", node)
         if ended.code != 0:
             trouble = f"{node}: {error_of(ended)}"
-        elif before is not None and (missing := await_rejoin(session, node, before.status, _rejoin_s(session))):
+        elif before is not None and (missing := await_rejoin(session, node, before, _rejoin_s(session))):
             trouble = f"{node} was restarted, but {missing}. On {node}, see: journalctl -u hashelld"
-        elif before is not None and is_member(before.status, node) and (busy := _busy(session, before)):
-            trouble = f"{node} was restarted. {busy}"
         else:
             answers.append((node, ended))
             continue
@@ -226,15 +268,6 @@ def _stopped_turns(trouble: str, *, done: tuple[str, ...], rest: tuple[str, ...]
     return Failed("\n".join(lines))
 
 
-def _busy(session: Session, stage: Stage) -> str:
-    """Wait for the resources of this node and the next. Returns what the cluster still does, if it takes too long."""
-    try:
-        settle_stage(session, stage)
-    except HashellError as error:
-        return str(error)
-    return ""
-
-
 def _rejoin_s(session: Session) -> float:
     return (session.options.wait_ms if session.options.wait else REJOIN_MS) / 1000
 
@@ -243,8 +276,6 @@ def _events(session: Session, verb: str, nodes: tuple[str, ...]) -> tuple[Event,
     """What the cluster sees of it: one node after the other leaves or joins, and the quorum follows."""
     if verb not in ("start", "stop", "restart"):
         return ()
-    from hashell.planning.membership import joining, leaving
-
     try:
         status, cib = session.status(), session.applied().cib
     except HashellError:
@@ -279,19 +310,6 @@ def _about_reset(session: Session, nodes: tuple[str, ...]) -> str:
     if status.node not in nodes or status.watchdog is None or not status.watchdog.has_nowayout:
         return ""
     return f"The watchdog of {status.node} cannot be stopped (nowayout): it will reset the machine."
-
-
-def _about_turns(session: Session, nodes: tuple[str, ...]) -> str:
-    """The question before restarts one after the other, if the others have no quorum during one of them; else empty."""
-    try:
-        status = session.status()
-    except HashellError:
-        return ""
-    voters = Voters(status)
-    needed = [node for node in nodes if not voters.has_quorum(voters.present - {NodeId(node)})]
-    if not needed or not status.quorum.has_quorum:
-        return ""
-    return f"Without {listed(needed, 'or')}, the other nodes have no quorum, and may stop their resources. Restart?"
 
 
 def _unled(session: Session, nodes: tuple[str, ...]) -> str:

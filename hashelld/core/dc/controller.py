@@ -544,6 +544,9 @@ class Controller:
         """
         state = self._state
         assert action.node is not None
+        if not (state.is_leaving if action.node == state.node else action.node in self.nodes.leaving):
+            self.leave_out(index)  # The shell has announced it, but the daemon has not asked yet.
+            return
         running = action.meta.get(LEFT_RUNNING, "")
         may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
         if why := self.migration_targets.why_kept(now, action.node, is_running=bool(running)):

@@ -15,10 +15,11 @@ from hashelld.model.agents.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.cut_off import cut_off_from
 from hashelld.model.ids import Millis
 from hashelld.wire.attributes import KeptAttributes, Reading
+from hashelld.wire.leaving import LEAVING, LEAVING_MS
 
 
-_OF_ACCESS: Final = frozenset({UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})
-"""A new daemon does not take these over: a device may have cut off the node's access while no daemon was there."""
+_NOT_KEPT: Final = frozenset({LEAVING, UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})
+"""A new daemon does not leave, and a device may have cut off the node's access while no daemon was there."""
 
 
 class Attributes:
@@ -42,7 +43,7 @@ class Attributes:
 
     def kept(self, since: int) -> KeptAttributes:
         """What the next daemon begins with. Verdicts on networks are stored among the private ones, as in 0.5.0."""
-        effective = {name: value for name, value in self._effective.items() if name not in _OF_ACCESS}
+        effective = {name: value for name, value in self._effective.items() if name not in _NOT_KEPT}
         private = self._private | {one.name: effective.pop(one.name) for one in cut_off_from(effective)}
         return KeptAttributes(since=since, effective=effective, private=private, delayed=dict(self._delayed))
 
@@ -59,6 +60,8 @@ class Attributes:
         elif not delay_ms:
             self._delayed.pop(name, None)
             self._history.set_attribute(name, value)
+            if name == LEAVING and value is not None:
+                self._delayed[name] = (now + LEAVING_MS, None)
         elif before[0].newest != value:
             self._delayed[name] = (now + delay_ms, value)
         self.changes += before != (self.read(name), name in self._delayed)

@@ -39,6 +39,7 @@ from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
 from hashelld.wire.features import FEATURES, OF_ALL_NODES, OLDEST_VERSION, refusal_text
+from hashelld.wire.leaving import LEAVING
 from hashelld.wire.work import FENCING_FAILED, NO_CLAIM, NO_PROMISE, SILENT_PINGS, Notice, UnderWay
 
 
@@ -60,6 +61,11 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
         if address := parameters.get(name):
             found.append((address.partition("/")[0], parameters.get("nic", "")))
     return tuple(found)
+
+
+def _lacking(state: NodeState, feature: str) -> tuple[NodeId, ...]:
+    beats = {peer: state.membership.content(peer) for peer in sorted(state.membership.heard)}
+    return tuple(peer for peer, content in beats.items() if content is not None and not content.has(feature))
 
 
 def _told_phase(machines: Machines, now: Millis, under_way: tuple[UnderWay, ...]) -> str:
@@ -138,7 +144,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
         can_forecast=has_quorum,
-        lacked_by=dict.fromkeys(sorted(FEATURES), ()),
+        lacked_by={**dict.fromkeys(sorted(FEATURES), ()), LEAVING: _lacking(state, LEAVING)},
         refusals=dict.fromkeys(OF_ALL_NODES, ""),
         pills=machines.pills.known(),
         unpromised=summary.unpromised,

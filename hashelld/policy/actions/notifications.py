@@ -12,6 +12,7 @@ from typing import Final
 
 from hashelld.model.action import ActionKind
 from hashelld.policy.crash_loops import why_paused
+from hashelld.policy.ordering.collectives import standbys_first
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -44,7 +45,8 @@ def add_notifications(situation: Situation, graph: Graph) -> None:
         for found in rounds.values():
             found.add()
         for first, then in _AFTER:
-            if first in rounds and then in rounds:
+            is_reversed = (first, then) == ("demote", "stop") and standbys_first(situation, clone)
+            if first in rounds and then in rounds and not is_reversed:
                 graph.link(rounds[first].event("confirmed-post"), rounds[then].event("pre"), Edge.SEQUENCE)
         _add_after_fencing(situation, graph, clone)
     for name, task in situation.view.notifying:

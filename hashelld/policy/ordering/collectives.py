@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from itertools import product
 from typing import Final
 
+from hashelld.model.agents.databases import PGSQL
 from hashelld.policy.ordering.link_steps import Orderer
 from hashelld.policy.ordering.steps import MIGRATABLE, OPTIONAL, PSEUDO, RUNNABLE, Edge, Graph
 from hashelld.policy.state.items import Item, Replica
+from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
 
@@ -99,6 +102,21 @@ def restarts(graph: Graph, item: Item | None) -> bool:
     return _movement(graph, instances)[2]
 
 
+def standbys_first(situation: Situation, clone: Item) -> list[Item]:
+    """The standbys that stop before the primary is demoted: those of pgsql, if all instances stop in good health.
+
+    Only then does the agent delete its lock file, and find the newest data on the same node at the next start.
+    """
+    active = [one for one in clone.children if one.active]
+    is_planned = all(
+        one.agent and one.agent.type == PGSQL and one.home is None and one.is_managed and not one.is_failed
+        for one in active
+    )
+    if situation.view.is_of_pacemaker or not is_planned or any(one.home is not None for one in clone.children):
+        return []
+    return [one for one in active if one.stage is Stage.UNPROMOTED]
+
+
 def _changes_role(graph: Graph, clone: Item, task: str) -> bool:
     return any(not step.flags & OPTIONAL for part in clone.primitives() for step in graph.find(part, task))
 
@@ -185,7 +203,6 @@ def _order_instances(orderer: Orderer, clone: Item) -> None:
     between(clone, "start", clone, "running", _BLOCKS)
     between(clone, "stop", clone, "stopped", _BLOCKS)
     if clone.is_promotable:
-        between(clone, "demoted", clone, "stop", Edge.SEQUENCE)
         between(clone, "running", clone, "promote", _BLOCKS)
     instances = clone.children
     for at, instance in enumerate(instances):
@@ -203,7 +220,10 @@ def _order_instances(orderer: Orderer, clone: Item) -> None:
 
 def _order_roles(orderer: Orderer, clone: Item) -> None:
     between = orderer.between
-    _order_restarts(orderer, clone)
+    standbys = standbys_first(orderer.situation, clone)
+    _order_restarts(orderer, clone, is_demoted_first=not standbys)
+    for standby, instance in product(standbys, clone.children):
+        between(standby, "stop", instance, "demote", Edge.SEQUENCE)
     previous: Item | None = None
     for instance in clone.children:
         between(instance, "demote", instance, "promote", Edge.SEQUENCE)
@@ -233,12 +253,13 @@ def _order_successors(orderer: Orderer, clone: Item, instance: Item) -> None:
                 orderer.graph.link_all(steps, orderer.graph.find(other, "promote"), _BLOCKS)
 
 
-def _order_restarts(orderer: Orderer, item: Item) -> None:
+def _order_restarts(orderer: Orderer, item: Item, *, is_demoted_first: bool = True) -> None:
     """Everything goes down, step by step, before anything goes up."""
+    if is_demoted_first:
+        orderer.between(item, "demoted", item, "stop", Edge.SEQUENCE)
     for first, then in (
         ("stopped", "start"),
         ("stopped", "promote"),
-        ("demoted", "stop"),
         ("demoted", "start"),
         ("demoted", "promote"),
         ("running", "promote"),

@@ -81,6 +81,7 @@ class Machines(TestPrograms):
         self.own = own
         self._world = world
         self._clock = clock
+        self.unreachable: set[str] = set()
         self.on_kill = self._kill_daemon
 
     def run(self, command: Sequence[str], **options: Any) -> Ended:
@@ -93,16 +94,19 @@ class Machines(TestPrograms):
         while self.scripts:
             way, script, text = self.scripts.pop()
             if script == "service":
-                self.serve(self.own if way == "here" else way, re.search(r"verbs=\W*(\w+)", text)[1])
+                node, verb = self.own if way == "here" else way, re.search(r"verbs=\W*(no-block\W*)?(\w+)", text)
+                if node in self.unreachable:
+                    return Ended(code=255, err="ssh: No route to host")
+                self.serve(node, verb[2], is_awaited=not verb[1])
         self._clock.rest()
         return ended
 
-    def serve(self, node: str, verb: str) -> None:
+    def serve(self, node: str, verb: str, *, is_awaited: bool = True) -> None:
         """systemd finishes its job even if the shell ends."""
         host = self._world.host(node)
-        if verb in ("stop", "restart"):
+        if verb in ("stop", "restart") and host.daemon is not None:
             host.daemon.take(Terminate())
-            self._world.until(lambda: host.daemon is None, WITHIN_MS, f"{node} leaves")
+            self._world.until(lambda: host.daemon is None or not is_awaited, WITHIN_MS, f"{node} leaves")
         if verb in ("start", "restart"):
             host.start_daemon()
 
@@ -148,13 +152,13 @@ class Shell:
     def __init__(self, world: SimWorld, client: SimClient, folder: Path) -> None:
         self._folder = folder
         self._clock = SimClock(world, client)
-        self._machines = Machines(world, client.name, self._clock)
-        self._hosts = RollingHosts(world, self._machines)
+        self.machines = Machines(world, client.name, self._clock)
+        self._hosts = RollingHosts(world, self.machines)
         self.session = Session(
             client,
             Options(yes=True, wait_ms=WITHIN_MS, tells_effects=True),
             agents=TestAgents(),
-            programs=self._machines,
+            programs=self.machines,
             shadows=FileShadows(Path(mkdtemp(dir=folder))),
             patience=self._clock,
         )

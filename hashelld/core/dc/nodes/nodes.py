@@ -47,6 +47,7 @@ from hashelld.model.agents.unasked import UNANSWERED
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.policy.graph import Transition
+from hashelld.wire.leaving import LEAVING
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -505,6 +506,8 @@ class ClusterNodes:
         self._planned_for = frozenset(state.members)
         views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
         views = [replace(one, is_remote_member=True) if state.is_remote(one.node) else one for one in views]
+        announced = {name for one in views if one.online for name in one.status.attributes.get(LEAVING, "").split()}
+        views = [replace(one, is_leaving=True) if one.online and one.node in announced else one for one in views]
         views = with_locks(state, [with_unstoppable(state, now, one) for one in views], wall_ms)
         nodes = tuple(map(self.fabric_paths.shown, self.arrivals.shown(views, state.log.cib)))
         return ClusterView(

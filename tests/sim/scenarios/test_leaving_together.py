@@ -1,0 +1,205 @@
+"""`cluster stop` and `cluster restart` of several nodes move nothing between them."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from hashell.errors import Failed, Refused
+from hashell.language.lower import read_cib
+from hashelld.cib.edit import Put
+from hashelld.cib.procedures import records_in
+from hashelld.cib.properties import properties
+from hashelld.model.ids import NodeId
+from hashelld.wire.client import SetAttribute
+from hashelld.wire.leaving import LEAVING, LEAVING_MS
+from tests.sim.checks.witness import runs_on
+from tests.sim.configuration import device, watched
+from tests.sim.machines.agents import Process
+from tests.sim.modes import Mode
+from tests.sim.scenarios.fencing.watchdog_steps import WATCHDOG
+from tests.sim.scenarios.promotable.role_steps import add_database, promote, promoted_on, say
+from tests.sim.waits.machines import Client, Shell
+from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
+
+CONFIGURATION = """
+rsc_defaults resource-stickiness=1000
+primitive web ocf:test:Dummy
+primitive store ocf:test:Dummy
+order store-first Mandatory: store web
+location web-home web 10: n1
+location store-home store 10: n2
+"""
+UP = ("start", "promote")
+
+
+class Scene:
+    """`web` runs on n1, where `db` is promoted, and after `store` on n2. `web` is slow to stop."""
+
+    def __init__(self, folder: Path, nodes: int = 3, agent: str = "Silent", **options: Any) -> None:
+        self.world = world = SimWorld(nodes, **options)
+        self._folder = folder
+        world.boot()
+        world.run(10_000)
+        fencing = watched() if world.watchdog else Put(device(world.names))
+        world.committed("n1", fencing, *map(Put, read_cib(CONFIGURATION)[0].objects))
+        add_database(world, agent=agent, notify=True)
+        promote(world, "n1", 100)
+        say(world, "n2", "crm_attribute -p -v 10")
+        world.run(2_000)
+        world.host("n1").agents.slow_ms["web", "stop"] = 12_000
+        self.done: list[str] = []
+        """The operations that have ended since."""
+        world.on_ended.append(self._note)
+
+    def shell(self, node: str = "n1") -> Shell:
+        return Shell(self.world, Client(self.world, NodeId(node)), self._folder)
+
+    def run(self, line: str, node: str = "n1") -> None:
+        self.shell(node).run(line)
+        self.world.run(20_000)
+
+    def begun(self) -> list[str]:
+        return [one for one in self.done if one.startswith(UP)]
+
+    def is_as_before(self) -> bool:
+        return [runs_on(self.world, "web"), runs_on(self.world, "store"), promoted_on(self.world)] == [
+            ["n1"],
+            ["n2"],
+            ["n1"],
+        ]
+
+    def is_held(self) -> bool:
+        cib = self.shell().session.applied().cib
+        assert properties(cib).is_in_maintenance == bool(records_in(cib))
+        return properties(cib).is_in_maintenance
+
+    def _note(self, node: NodeId, process: Process, _rc: int | None) -> None:
+        if process.is_fence and process.operation in ("off", "reboot"):
+            self.done.append(f"start to fence {process.target}")
+        elif process.operation in (*UP, "stop", "demote") and not process.is_fence:
+            self.done.append(f"{process.operation} {process.instance} on {node}")
+
+
+CLUSTERS = {
+    "pair": {"nodes": 2},
+    "three": {},
+    "five": {"nodes": 5},
+    "shrinking": {"nodes": 4, "mode": Mode.SHRINKING},
+    "quorum-disk": {"nodes": 2, "mode": Mode.DISK},
+    "watchdog": {"watchdog": WATCHDOG},
+    "remote": {"nodes": 4, "remotes": 1},
+}
+
+
+@pytest.mark.parametrize("asked", ["n1", "n2"])
+@pytest.mark.parametrize("cluster", CLUSTERS)
+def test_all_nodes_stop_in_order_and_nothing_starts(cluster: str, asked: str, tmp_path: Path) -> None:
+    scene = Scene(tmp_path, **CLUSTERS[cluster])
+    scene.run("cluster stop --all", asked)
+    assert (scene.begun(), scene.world.running(), scene.world.resets) == ([], [], [])
+    assert scene.done.index("stop web on n1") < scene.done.index("stop store on n2")
+    assert not any(host.agents.active() for host in scene.world.hosts.values())
+
+    scene.world.boot()
+    scene.world.run(15_000)
+    assert (runs_on(scene.world, "web"), runs_on(scene.world, "store")) == (["n1"], ["n2"])
+
+
+@pytest.mark.parametrize("asked", ["n1", "n5"])
+def test_services_go_straight_to_the_nodes_that_stay(asked: str, tmp_path: Path) -> None:
+    scene = Scene(tmp_path, 5)
+    scene.run("cluster stop n1 n2", asked)
+    assert sorted(one.split()[1] for one in scene.begun()) == ["store", "web"]
+    assert not [one for one in scene.begun() if one.endswith(("n1", "n2"))]
+
+
+@pytest.mark.parametrize("line", ["cluster stop n1 n2", "cluster stop n2 n1", "cluster stop n1 n3"])
+def test_nothing_starts_on_a_node_that_is_left_without_quorum(line: str, tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.run(line)
+    assert scene.begun() == []
+
+
+def test_an_announcement_ends_without_its_shell(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.world.answer("n1", SetAttribute(node=NodeId("n3"), name=LEAVING, value="n1 n2 n3"))
+    scene.world.run(LEAVING_MS - 5_000)
+    assert (runs_on(scene.world, "web"), len(scene.world.running())) == ([], 3)
+    scene.world.run(15_000)
+    assert scene.is_as_before()
+
+
+def test_a_node_that_ssh_does_not_reach_serves_again(tmp_path: Path) -> None:
+    scene = Scene(tmp_path, 2)
+    shell = scene.shell()
+    shell.machines.unreachable.add("n2")
+    with pytest.raises(Refused, match="n2: .*No route"):
+        shell.run("cluster stop --all")
+    scene.world.until(lambda: runs_on(scene.world, "web") == ["n2"], LEAVING_MS + 10_000)
+    scene.run("cluster stop --all", "n2")
+    assert scene.world.running() == []
+
+
+def test_a_stop_that_fails_keeps_only_its_node(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.world.host("n2").agents.broken.add(("store", "stop"))
+    scene.run("cluster stop --all")
+    assert scene.begun() == ["start to fence n2"]
+
+
+def test_older_daemons_are_stopped_at_once(tmp_path: Path) -> None:
+    scene = Scene(tmp_path, 2)
+    scene.world.downgrade("n2", without=LEAVING)
+    scene.run("maintenance on --wait; cluster restart n2; cluster wait")
+    scene.run("maintenance off --wait")
+    assert scene.shell().session.status().lacked_by[LEAVING] == ("n2",)
+    scene.run("cluster stop --all")
+    assert scene.world.running() == []
+
+
+def test_the_primary_of_pgsql_is_demoted_after_its_standbys_have_stopped(tmp_path: Path) -> None:
+    scene = Scene(tmp_path, 2, agent="pgsql")
+    scene.run("cluster stop --all")
+    assert [one for one in scene.done if " db" in one] == ["stop db on n2", "demote db on n1", "stop db on n1"]
+
+
+@pytest.mark.parametrize("line", ["cluster restart --all", "cluster restart n2 n1", "cluster restart --all --force"])
+@pytest.mark.parametrize("cluster", ["pair", "three", "watchdog"])
+def test_a_restart_leaves_everything_running(cluster: str, line: str, tmp_path: Path) -> None:
+    scene = Scene(tmp_path, **CLUSTERS[cluster])
+    before = scene.world.daemon("n2")
+    scene.run(line)
+    assert (scene.done, scene.world.resets, scene.is_held()) == ([], [], False)
+    assert scene.world.daemon("n2") is not before
+
+
+def test_a_restart_that_ssh_refuses_ends_its_maintenance(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    shell = scene.shell()
+    shell.machines.unreachable.add("n2")
+    with pytest.raises(Failed, match="n3 was not restarted"):
+        shell.run("cluster restart --all")
+    assert not scene.is_held()
+
+
+def test_the_maintenance_lasts_until_a_daemon_is_back(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.world.host("n2").is_wanted = False
+    with pytest.raises(Failed, match="n2 was restarted, but it has not joined"):
+        scene.run("cluster restart --all")
+    assert scene.is_held()
+    scene.world.host("n2").is_wanted = True
+    scene.run("cluster restart --all")
+    assert (scene.done, scene.is_held()) == ([], False)
+
+
+def test_a_maintenance_of_the_user_stays(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.run("maintenance on; cluster restart --all")
+    assert properties(scene.shell().session.applied().cib).is_in_maintenance
