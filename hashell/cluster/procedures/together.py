@@ -18,7 +18,7 @@ from hashell.planning.waiting.wait import settle_stage
 from hashell.session.retry import NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
-from hashelld.cib.properties import MAINTENANCE
+from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.wire.client import SetAttribute, StatusIs
@@ -32,7 +32,7 @@ _RENEW_S: Final = 10.0
 def announced(session: Session, nodes: tuple[str, ...]) -> Iterator[bool]:
     """The DC plans as if these online nodes were leaving. Waits for that plan, and yields whether they are empty.
 
-    The last node holds the announcement, which ends with its daemon, and by itself if this shell is killed.
+    The last node holds the announcement, which ends with its daemon, and within a minute in any case.
     """
     names = emptied(session.applied_view(), session.status(), nodes)
     request = SetAttribute(node=NodeId(nodes[-1]), name=LEAVING, value=" ".join(names))
@@ -50,16 +50,18 @@ def announced(session: Session, nodes: tuple[str, ...]) -> Iterator[bool]:
             if not late or not (session.status().in_flight or session.status().pending):
                 break
         yield not late
-    finally:
+    except BaseException:
         with suppress(HashellError):
             session.ask(SetAttribute(node=request.node, name=LEAVING))
+        raise
 
 
 @contextmanager
 def in_maintenance(session: Session, run: Recording, nodes: tuple[str, ...], limit_s: float) -> Iterator[None]:
     """The resources run on while daemons restart. The maintenance ends only with all nodes, or one would be fenced."""
     status, view = session.status(), session.applied_view()
-    members = [one.node for one in status.nodes if one.online or (one.pending and one.node in nodes)]
+    was_held = properties(view.cib).is_in_maintenance  # Then a node that seems off may still run its resources.
+    members = [one.node for one in status.nodes if one.online or one.pending or was_held]
 
     def judge(now: StatusIs) -> NotYet | None:
         return None if all(is_member(now, node) for node in members) else NotYet()
@@ -71,10 +73,11 @@ def in_maintenance(session: Session, run: Recording, nodes: tuple[str, ...], lim
         return True
 
     session.options.tells_effects = False  # The maintenance is no news, and nothing is given up.
-    if not session.options.force:  # A move that is half done would stay so.
+    if not (session.options.force or was_held):  # A move that is half done would stay so.
         settle_stage(session, disturbing(status, view, keeps_failing(view), nodes=nodes))
     run.turn(holds_maintenance=True)
-    session.commit(set_property(session.applied().cib, MAINTENANCE, "true"))
+    if not was_held:
+        session.commit(set_property(session.applied().cib, MAINTENANCE, "true"))
     is_ended = False
     try:
         yield
@@ -87,4 +90,4 @@ def in_maintenance(session: Session, run: Recording, nodes: tuple[str, ...], lim
         if not is_ended:
             session.progress.warn(f"The maintenance lasts, so nothing is recovered. To end it: {run.record.again}")
     if not is_ended:
-        raise Failed(f"Not all of {listed(members)} are back after {limit_s:g} s. See: status")
+        raise Failed(f"Not all of {listed(members)} are back after {limit_s:g} s. If one is off: maintenance off --force")

@@ -142,9 +142,9 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
         names = _remotes_first(session, names)
     status = _status_with_dc(session)
     question = warning = ""
-    is_held = verb == "restart" and status is not None and (len(names) > 1 or _is_resumed(session))
-    if verb in ("stop", "restart") and not is_held:
-        _refuse_kept(session, names)
+    is_held = verb == "restart" and ((status is not None and len(names) > 1) or _is_resumed(session))
+    if verb in ("stop", "restart"):
+        _refuse_kept(session, () if is_held else names)
         question = _about_loss(session, names, is_all=is_all) if verb == "stop" or len(names) == 1 else ""
         warning = _about_reset(session, names) if verb == "stop" else ""
     machines.runner().require_root(names)
@@ -223,7 +223,9 @@ def _together(
 
 
 def _is_resumed(session: Session) -> bool:
-    return record_of(session.applied().cib, Procedure.RESTART) is not None
+    with suppress(HashellError):
+        return record_of(session.applied().cib, Procedure.RESTART) is not None
+    return False
 
 
 def _restart_held(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:

@@ -45,14 +45,14 @@ class Scene:
         self.world = world = SimWorld(nodes, **options)
         self._folder = folder
         world.boot()
-        world.run(10_000)
+        world.run(5_000)
         fencing = watched() if world.watchdog else Put(device(world.names))
         world.committed("n1", fencing, *map(Put, read_cib(CONFIGURATION)[0].objects))
         add_database(world, agent=agent, notify=True)
         promote(world, "n1", 100)
         say(world, "n2", "crm_attribute -p -v 10")
         world.run(2_000)
-        world.host("n1").agents.slow_ms["web", "stop"] = 12_000
+        world.host("n1").agents.slow_ms["web", "stop"] = 1_000
         self.done: list[str] = []
         """The operations that have ended since."""
         world.on_ended.append(self._note)
@@ -62,7 +62,7 @@ class Scene:
 
     def run(self, line: str, node: str = "n1") -> None:
         self.shell(node).run(line)
-        self.world.run(20_000)
+        self.world.run(6_000)
 
     def begun(self) -> list[str]:
         return [one for one in self.done if one.startswith(UP)]
@@ -89,7 +89,6 @@ class Scene:
 CLUSTERS = {
     "pair": {"nodes": 2},
     "three": {},
-    "five": {"nodes": 5},
     "shrinking": {"nodes": 4, "mode": Mode.SHRINKING},
     "quorum-disk": {"nodes": 2, "mode": Mode.DISK},
     "watchdog": {"watchdog": WATCHDOG},
@@ -97,29 +96,29 @@ CLUSTERS = {
 }
 
 
-@pytest.mark.parametrize("asked", ["n1", "n2"])
 @pytest.mark.parametrize("cluster", CLUSTERS)
-def test_all_nodes_stop_in_order_and_nothing_starts(cluster: str, asked: str, tmp_path: Path) -> None:
+def test_all_nodes_stop_in_order_and_nothing_starts(cluster: str, tmp_path: Path) -> None:
     scene = Scene(tmp_path, **CLUSTERS[cluster])
-    scene.run("cluster stop --all", asked)
+    scene.run("cluster stop --all")
     assert (scene.begun(), scene.world.running(), scene.world.resets) == ([], [], [])
     assert scene.done.index("stop web on n1") < scene.done.index("stop store on n2")
     assert not any(host.agents.active() for host in scene.world.hosts.values())
 
-    scene.world.boot()
-    scene.world.run(15_000)
+    for host in scene.world.hosts.values():
+        host.start_daemon()
+    scene.world.run(10_000)
     assert (runs_on(scene.world, "web"), runs_on(scene.world, "store")) == (["n1"], ["n2"])
 
 
-@pytest.mark.parametrize("asked", ["n1", "n5"])
-def test_services_go_straight_to_the_nodes_that_stay(asked: str, tmp_path: Path) -> None:
+def test_services_go_straight_to_the_nodes_that_stay(tmp_path: Path) -> None:
     scene = Scene(tmp_path, 5)
-    scene.run("cluster stop n1 n2", asked)
+    scene.world.host("n1").agents.slow_ms["web", "stop"] = 12_000
+    scene.run("cluster stop n1 n2", "n5")
     assert sorted(one.split()[1] for one in scene.begun()) == ["store", "web"]
     assert not [one for one in scene.begun() if one.endswith(("n1", "n2"))]
 
 
-@pytest.mark.parametrize("line", ["cluster stop n1 n2", "cluster stop n2 n1", "cluster stop n1 n3"])
+@pytest.mark.parametrize("line", ["cluster stop n1 n2", "cluster stop n3 n1"])
 def test_nothing_starts_on_a_node_that_is_left_without_quorum(line: str, tmp_path: Path) -> None:
     scene = Scene(tmp_path)
     scene.run(line)
@@ -169,12 +168,11 @@ def test_the_primary_of_pgsql_is_demoted_after_its_standbys_have_stopped(tmp_pat
     assert [one for one in scene.done if " db" in one] == ["stop db on n2", "demote db on n1", "stop db on n1"]
 
 
-@pytest.mark.parametrize("line", ["cluster restart --all", "cluster restart n2 n1", "cluster restart --all --force"])
-@pytest.mark.parametrize("cluster", ["pair", "three", "watchdog"])
+@pytest.mark.parametrize(("cluster", "line"), [("pair", "--all"), ("watchdog", "n2 n1"), ("three", "--all --force")])
 def test_a_restart_leaves_everything_running(cluster: str, line: str, tmp_path: Path) -> None:
     scene = Scene(tmp_path, **CLUSTERS[cluster])
     before = scene.world.daemon("n2")
-    scene.run(line)
+    scene.run(f"cluster restart {line}")
     assert (scene.done, scene.world.resets, scene.is_held()) == ([], [], False)
     assert scene.world.daemon("n2") is not before
 

@@ -15,6 +15,7 @@ from hashell.client.shadow import FileShadows
 from hashell.cluster.crash_test.run import crash_test
 from hashell.cluster.rolling.hosts import COMMAND, Job
 from hashell.cluster.rolling.run import RollingRequest, Run
+from hashell.errors import Unreachable
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session.options import Options
@@ -40,6 +41,8 @@ class Client(SimClient):
         return None if daemon is None else hash(daemon.incarnation)
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
+        if self.daemon_pid() is None:
+            raise Unreachable(f"{self._node} has no daemon")
         if isinstance(request, Isolate):
             self._world.isolate(self._node)
             self._world.timeline.after(request.for_ms, self._world.heal)
