@@ -80,9 +80,7 @@ class Scene:
         return properties(cib).is_in_maintenance
 
     def _note(self, node: NodeId, process: Process, _rc: int | None) -> None:
-        if process.is_fence and process.operation in ("off", "reboot"):
-            self.done.append(f"start to fence {process.target}")
-        elif process.operation in (*UP, "stop", "demote") and not process.is_fence:
+        if process.operation in (*UP, "stop", "demote"):
             self.done.append(f"{process.operation} {process.instance} on {node}")
 
 
@@ -102,7 +100,7 @@ def test_all_nodes_stop_in_order_and_nothing_starts(cluster: str, tmp_path: Path
     scene.run("cluster stop --all")
     assert (scene.begun(), scene.world.running(), scene.world.resets) == ([], [], [])
     assert scene.done.index("stop web on n1") < scene.done.index("stop store on n2")
-    assert not any(host.agents.active() for host in scene.world.hosts.values())
+    assert all(host.is_powered and not host.agents.active() for host in scene.world.hosts.values())
 
     for host in scene.world.hosts.values():
         host.start_daemon()
@@ -138,18 +136,18 @@ def test_a_node_that_ssh_does_not_reach_serves_again(tmp_path: Path) -> None:
     scene = Scene(tmp_path, 2)
     shell = scene.shell()
     shell.machines.unreachable.add("n2")
-    with pytest.raises(Refused, match="n2: .*No route"):
+    with pytest.raises(Refused, match=r"n2: .*No route"):
         shell.run("cluster stop --all")
     scene.world.until(lambda: runs_on(scene.world, "web") == ["n2"], LEAVING_MS + 10_000)
     scene.run("cluster stop --all", "n2")
     assert scene.world.running() == []
 
 
-def test_a_stop_that_fails_keeps_only_its_node(tmp_path: Path) -> None:
+def test_a_stop_that_fails_moves_nothing(tmp_path: Path) -> None:
     scene = Scene(tmp_path)
     scene.world.host("n2").agents.broken.add(("store", "stop"))
     scene.run("cluster stop --all")
-    assert scene.begun() == ["start to fence n2"]
+    assert (scene.begun(), scene.world.running()) == ([], ["n2"])  # It was fenced, and has booted.
 
 
 def test_older_daemons_are_stopped_at_once(tmp_path: Path) -> None:

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from hashell.client.port import Ended
 from hashell.errors import Failed, Refused, TimedOut, Usage
 from hashell.outcomes import Listing, Message, Table
-from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from tests.shell.cluster.frames import values_in
 from tests.shell.memory import Shell
@@ -19,8 +18,9 @@ from tests.shell.patience import Hasty
 
 
 def ran(shell: Shell) -> list[tuple[str, dict[str, str]]]:
-    """The node and the values of each script that was run."""
-    return [(way, values_in(text)) for way, _, text in shell.programs.scripts]
+    """The node and the values of each script for a service that was run and awaited."""
+    scripts = ((way, values_in(text)) for way, name, text in shell.programs.scripts if name == "service")
+    return [(way, values) for way, values in scripts if "--no-block" not in values["verbs"]]
 
 
 @pytest.mark.parametrize("verb", ["start", "enable", "disable"])
@@ -36,15 +36,22 @@ def test_daemons_are_started_and_enabled_on_any_node(verb: str) -> None:
     }
 
 
-@pytest.mark.parametrize("verb", ["stop", "restart --force"])
-def test_stopping_nodes_asks_if_the_others_lose_quorum(verb: str) -> None:
+@pytest.mark.parametrize("verb", ["start", "stop"])
+def test_no_daemon_waits_for_that_of_another_node(verb: str) -> None:
     shell = Shell()
-    shell.run(f"cluster {verb} node3")
-    with pytest.raises(Refused, match="no quorum, and 2 resources"):
-        shell.run(f"cluster {verb} node2 node3")
-    with pytest.raises(Refused, match="Stop all nodes"):
-        shell.run(f"cluster {verb} --all")
     shell.run(f"cluster {verb} --all --yes")
+    awaited = ["--no-block" not in values_in(text)["verbs"] for _, _, text in shell.programs.scripts]
+    assert awaited == [False, False, False, True, True, True]
+
+
+def test_stopping_nodes_asks_if_the_others_lose_quorum() -> None:
+    shell = Shell()
+    shell.run("cluster stop node3")
+    with pytest.raises(Refused, match="no quorum, and 2 resources"):
+        shell.run("cluster stop node2 node3")
+    with pytest.raises(Refused, match="Stop all nodes"):
+        shell.run("cluster stop --all")
+    shell.run("cluster stop --all --yes")
     assert len(ran(shell)) == 4
 
 
@@ -71,15 +78,6 @@ def test_a_restart_of_all_nodes_waits_for_the_new_daemon_of_each() -> None:
     with pytest.raises(Failed, match="node3 was restarted, but it has not joined again after 120 s"):
         shell.run("cluster restart --all")
     assert restarted == [0, 2, 2]
-
-
-def test_a_restart_in_turns_asks_only_if_one_node_holds_the_quorum() -> None:
-    shell = Shell()
-    voters = {NodeId("node1"): 1, NodeId("node2"): 3, NodeId("node3"): 1}
-    shell.client.status = replace(shell.client.status, quorum=replace(shell.client.status.quorum, voters=voters))
-    with pytest.raises(Refused, match="Without node2, the other nodes have no quorum"):
-        shell.run("cluster restart --all")
-    shell.run("cluster restart node1 node3")
 
 
 def test_a_restart_does_not_wait_for_a_cluster_that_had_no_quorum() -> None:

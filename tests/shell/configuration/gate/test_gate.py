@@ -250,10 +250,9 @@ def test_what_waits_for_a_start_under_way_is_not_lost(line: str) -> None:
     assert {change.resource for change in planned.changes if change.to == "node3"} == {"cache", "queue"}
 
 
-def test_a_restart_of_one_daemon_after_the_other_loses_nothing() -> None:
+def test_a_restart_of_several_daemons_moves_nothing() -> None:
     planned = foreseen(after(*PINNED), "cluster restart node1 node2 --dry-run")
-    assert planned.nowhere == ()
-    assert ("restart", "web") in [(change.verb, change.resource) for change in planned.changes]
+    assert (planned.nowhere, planned.changes) == ((), ())
 
 
 def test_standby_of_all_nodes_says_what_stops() -> None:
