@@ -90,6 +90,4 @@ def in_maintenance(session: Session, run: Recording, nodes: tuple[str, ...], lim
         if not is_ended:
             session.progress.warn(f"The maintenance lasts, so nothing is recovered. To end it: {run.record.again}")
     if not is_ended:
-        raise Failed(
-            f"Not all of {listed(members)} are back after {limit_s:g} s. If one is off: maintenance off --force"
-        )
+        raise Failed(f"Not all nodes are back after {limit_s:g} s. If one is off for good: maintenance off --force")

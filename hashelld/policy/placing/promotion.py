@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from hashelld.cib.properties import NoQuorum
+from hashelld.cib.properties import NoQuorum, occurrences
+from hashelld.model.agents.databases import REDIS
 from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, add
 from hashelld.policy.placing.apply_colocation import apply_tie
 from hashelld.policy.placing.clone_order import instance_order
@@ -21,6 +22,8 @@ from hashelld.policy.state.table import Table
 
 
 _NO_SCORE = "no promotion score set by the agent"
+_LAST_PRIMARY_SCORE = 10
+"""More than the few clients that the agent of Redis adds to the equal scores of servers that have just started."""
 
 
 def add_promotion_scores(placement: Placement, clone: Item) -> None:
@@ -140,6 +143,9 @@ def _rate(placement: Placement, clone: Item, instance: Item) -> None:
         instance.priority = score if given else -1
         source = f"node attribute {given}" if given else _NO_SCORE
         instance.role_scores.append((source, instance.priority))
+        if given and score > 0 and _was_last_primary(placement, clone, instance, node):
+            instance.priority = add(score, _LAST_PRIMARY_SCORE)
+            instance.role_scores.append(("it was the last primary", _LAST_PRIMARY_SCORE))
         if why := why_no_successor(placement.situation, clone, home):
             instance.priority = -INFINITY
             instance.role_scores.append((why, -INFINITY))
@@ -157,6 +163,17 @@ def _rate(placement: Placement, clone: Item, instance: Item) -> None:
             change = -INFINITY if instance.priority <= -INFINITY else instance.priority - before
             instance.role_scores.append((f"colocation {tie.id} with {tie.primary.id}", change))
     instance.sort_index = INFINITY if after is Stage.PROMOTED else instance.priority
+
+
+def _was_last_primary(placement: Placement, clone: Item, instance: Item, node: Node) -> bool:
+    """Do all servers of Redis start anew, and has the agent noted this one as the primary? It has the newest data."""
+    view = placement.situation.view
+    if view.is_of_pacemaker or instance.agent is None or instance.agent.type != REDIS:
+        return False
+    results = (one for part in clone.primitives() for found in part.results.values() for one in found)
+    if clone.highest_stage() is Stage.PROMOTED or any(one.is_failed or one.operation == "demote" for one in results):
+        return False
+    return any(pair.value == node.id for _, pair in occurrences(view.cib, f"{instance.base_id}_REPL_INFO"))
 
 
 def _locations(instance: Item) -> list[tuple[str, Table]]:

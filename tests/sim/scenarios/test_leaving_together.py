@@ -166,6 +166,16 @@ def test_the_primary_of_pgsql_is_demoted_after_its_standbys_have_stopped(tmp_pat
     assert [one for one in scene.done if " db" in one] == ["stop db on n2", "demote db on n1", "stop db on n1"]
 
 
+def test_the_last_primary_of_redis_is_promoted_after_a_start_of_all_nodes(tmp_path: Path) -> None:
+    scene = Scene(tmp_path, 2, agent="redis")
+    say(scene.world, "n1", "crm_attribute --type crm_config --name db_REPL_INFO -s redis_replication -v n2")
+    scene.run("node attribute n1 set master-db 102; node attribute n2 set master-db 101; cluster stop --all")
+    for host in scene.world.hosts.values():
+        host.start_daemon()
+    scene.world.run(10_000)
+    assert [one for one in scene.done if one.startswith("promote")][:1] == ["promote db on n2"]
+
+
 @pytest.mark.parametrize(("cluster", "line"), [("pair", "--all"), ("watchdog", "n2 n1"), ("three", "--all --force")])
 def test_a_restart_leaves_everything_running(cluster: str, line: str, tmp_path: Path) -> None:
     scene = Scene(tmp_path, **CLUSTERS[cluster])

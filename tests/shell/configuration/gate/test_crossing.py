@@ -27,7 +27,7 @@ CROSSED: Final = {
     "cluster remove": ALL,
     "cluster quorum": ALL,
     "cluster stop": ALL,
-    "cluster restart": ALL,
+    "cluster restart": ALL - {Procedure.RESTART},
     "cluster crash-test": ALL,
     "cluster rolling": ALL - {ROLLING},
     "cluster reconfigure": ALL - {RECONFIGURE},
