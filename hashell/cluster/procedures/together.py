@@ -39,7 +39,8 @@ def announced(session: Session, nodes: tuple[str, ...]) -> Iterator[bool]:
 
     def judge(status: StatusIs) -> NotYet | None:
         cib = session.applied().cib
-        busy = {node for _, node, _ in places_of(session) if not may_leave_running(cib, node, has_watchdog=False)}
+        used = {NodeId(node) for _, node, _ in places_of(session)}
+        busy = {node for node in used if not may_leave_running(cib, node, has_watchdog=False)}
         busy.update(one.node for one in status.nodes if one.online and not one.is_leaving)
         return None if busy.isdisjoint(nodes) else NotYet()
 

@@ -140,6 +140,8 @@ def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster
         assert prompt.warnings == []
         assert prompt.say("cluster start").text == "Started hashelld on node1."
         assert isinstance(open_shell.ask(GetStatus()), StatusIs), "the first command after a restart works"
+    prompt.say("cluster wait_for_startup")
+    assert prompt.say("cluster restart --all").text == "Restarted hashelld on node1, node2 and node3."
     prompt.say("cluster stop --all")
     with pytest.raises(Unreachable, match="cluster start --all"):
         run_line(prompt.session, "status")
