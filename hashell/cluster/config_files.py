@@ -176,9 +176,14 @@ def with_node(toml: str, member: Member) -> str:
     alike = (one.name for one in members_in(toml) if one.is_remote == member.is_remote and not one.is_arbiter)
     if member.name not in alike:
         return with_member(toml, member)
+    return with_addresses(toml, {member.name: member.addresses})
+
+
+def with_addresses(toml: str, addresses: Mapping[str, Iterable[str]]) -> str:
+    """The text of hashelld.toml with other addresses for those of these nodes that it names."""
     document = _parsed(toml)
-    entry = next(one for one in document.get("nodes", []) if one.get("name") == member.name)
-    _set(entry, {"addresses": list(member.addresses)})
+    for entry in (one for one in document.get("nodes", []) if one.get("name") in addresses):
+        _set(entry, {"addresses": list(addresses[entry["name"]])})
     return _text(document)
 
 

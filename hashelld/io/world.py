@@ -255,7 +255,8 @@ class World:
         with suppress(KeyboardInterrupt):
             self._own.await_any(self.clock)
         if not self._own.has_any:
-            advice = f"add the address to this machine, or correct the entry of {self.config.node} in hashelld.toml"
+            command = f"hashell cluster reconfigure --address {self.config.node}=ADDRESS"
+            advice = f"add the address to this machine, or use: {command}"
             raise OSError(errno.EADDRNOTAVAIL, f"{os.strerror(errno.EADDRNOTAVAIL)}: {advice}")
 
     def follow_addresses(self, now: Millis) -> None:

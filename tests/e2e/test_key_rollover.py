@@ -117,7 +117,7 @@ def test_a_skipped_step_does_no_harm_and_the_status_leads_on(tmp_path: Path) -> 
         cluster.start()
         write_keys(key_of(first), old, new)
         read_again(first)
-        await_status("unfinished: append the new key to the key file on node2")
+        await_status("unfinished: node1 has several keys")
         write_keys(key_of(first), new)
         read_again(first, "is not accepted by node2")
         await_status("node1 has refused its key file")

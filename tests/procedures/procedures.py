@@ -6,9 +6,7 @@ import json
 import signal
 from collections.abc import Callable
 
-from tests.labs.hosts.netns import KEY
-from tests.labs.stacks.stack import LIMIT_S, LOOK_S
-from tests.labs.waiting import wait_until
+from tests.labs.hosts.netns import KEY, NET
 from tests.procedures.clusters import WATCHDOG, Cluster, init_words
 from tests.procedures.site import DISKS, HERE, Site
 
@@ -92,22 +90,40 @@ def change_arbiter(site: Site, _cluster: Cluster) -> None:
     assert not old or not _unit_of(site, old), "the old arbiter still runs"
 
 
-def rotate_key(site: Site, _cluster: Cluster) -> None:
-    """It is done by hand. After each node, the cluster has to work as it is, and the step is given once more."""
-    old = site.sh(HERE, f"grep -v '^#' {KEY}")
-    new = site.sh(HERE, "hashelld keygen /srv/new.key >/dev/null; grep -v '^#' /srv/new.key")
+def renumber(site: Site, _cluster: Cluster) -> None:
+    """A node that was fenced boots with another address, so its daemon cannot start."""
+    site.move_service(HERE)
+    site.await_whole()
+    site.wiped["node2"] += 1
+    site.cut_power("node2")
+    site.await_fenced("node2")
+    site.await_service(HERE)
+    site["node2"].address = f"{NET}.152"
+    site.sh(HERE, f"sed -i 's/^.* node2$/{NET}.152 node2/' /etc/hosts")
+    site.boot("node2", with_daemon=False)
     with site.undisturbed():
-        for step, keys in enumerate(((old, new), (new, old), (new,))):
-            for name in site.daemons:
-                _load_keys(site, name, keys)
-                site.interruptions += 1
-                site.give("node", "attribute", HERE, "set", "turn", f"{step}-{name}").ok()
-                site.await_whole()
-                if name != site.daemons[-1]:
-                    wait_until(lambda: _tells_of_keys(site), LIMIT_S, "status tells of the change of the key", 1)
-                _load_keys(site, name, keys)
-        wait_until(lambda: not _tells_of_keys(site), LIMIT_S, "status no longer tells of the key", 1)
+        site.carry_out("cluster", "reconfigure", "--address", site.named("node2"), is_shown=True)
+    site.move_service("node2")
+
+
+def rotate_key(site: Site, _cluster: Cluster) -> None:
+    """After each interruption a daemon restarts, which must find its cluster with the key file as it is then."""
+    old = site.sh(HERE, f"grep -v '^#' {KEY}").strip()
+
+    def restart(_step: str) -> None:
+        site.run("node2", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "hashelld").ok()
+        site.await_whole()
+
+    with site.undisturbed():
+        site.carry_out("cluster", "reconfigure", "--new-key", is_shown=True, after=restart)
+        assert not any(one["kind"] == "key" for one in site.findings())
         _restart_in_maintenance(site)
+    (new,) = {site.sh(name, "cat /etc/hashell/*cluster.key") for name in site.daemons}
+    assert len(new.split()) == 1
+    for name in site.daemons:
+        found = site.run(name, "grep", "-rlsFf", "-", "/etc/hashell", "/var/backups", "/var/lib/hashell", text=old)
+        assert found.out == ""
+    assert not any(key in site.transcript.read_text() + site.logs(100_000) for key in (old, new.strip()))
 
 
 def set_sbd_up(site: Site, cluster: Cluster) -> None:
@@ -151,6 +167,7 @@ PROCEDURES: dict[str, Callable[[Site, Cluster], None]] = {
     "replace": replace,
     "rolling": rolling,
     "reconfigure": reconfigure,
+    "address": renumber,
     "arbiter": change_arbiter,
     "key": rotate_key,
     "sbd": set_sbd_up,
@@ -187,13 +204,3 @@ def _unit_of(site: Site, name: str) -> str:
 
 def _socket_of(site: Site, name: str) -> tuple[str, ...]:
     return ("--socket", f"/run/hashell/{unit}.sock") if "@" in (unit := _unit_of(site, name)) else ()
-
-
-def _load_keys(site: Site, name: str, keys: tuple[str, ...]) -> None:
-    unit = wait_until(lambda: _unit_of(site, name), LIMIT_S, f"a daemon runs on {name}", LOOK_S)
-    site[name].write("/etc/hashell/shop.cluster.key" if "@" in unit else KEY, "\n".join((*keys, "")), 0o600)
-    site.sh(name, f"systemctl reload {unit}")
-
-
-def _tells_of_keys(site: Site) -> bool:
-    return any("key" in one["text"] for one in site.findings() or ())

@@ -20,6 +20,7 @@ SAMPLE = (
     Case("replace", Cluster.SBD, "kill"),
     Case("rolling", Cluster.ARBITER, "ctrl-c"),
     Case("reconfigure", Cluster.REMOTE, "kill"),
+    Case("address", Cluster.DISK, "kill"),
     Case("arbiter", Cluster.DISK, "kill"),
     Case("key", Cluster.ARBITER, "kill"),
     Case("sbd", Cluster.TICKET, "kill"),

@@ -30,13 +30,7 @@ class Case(msgspec.Struct, frozen=True):
         return f"{self.procedure}/{self.cluster}/{self.interruption}"
 
 
-CASES = tuple(
-    Case(procedure, cluster, how)
-    for how in SIGNALS
-    for cluster in Cluster
-    for procedure in PROCEDURES
-    if (procedure, how) != ("key", "ctrl-c")  # Its steps are given by hand, so no command gets a signal.
-)
+CASES = tuple(Case(procedure, cluster, how) for how in SIGNALS for cluster in Cluster for procedure in PROCEDURES)
 
 
 def walk(case: Case, folder: Path) -> int:

@@ -1,6 +1,7 @@
 """Carries out a change of hashelld.toml, or takes it back. The order is what keeps resources running:
 
 - A daemon is stopped only when it knows of the maintenance. Then it leaves its resources, and disarms its watchdog.
+  One that its address keeps out of the cluster cannot learn of it, and is stopped only if it runs nothing.
 - All daemons end before one starts, so that none meets a peer with other timers or addresses. Only for another arbiter
   or quorum disk they take turns.
 - The maintenance ends only when every node is heard. A missing one would be fenced; or, worse, taken for reset by a
@@ -12,7 +13,7 @@ from __future__ import annotations
 import signal
 import syslog
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from typing import Final
@@ -68,8 +69,10 @@ class Change:
         self._nodes = nodes
         self._plan = plan
         self._before = plan.record.before
+        self._outside = self._before.outside or ()
         self._within_s = within_s
         self._sockets = {node: config.socket for node, config in plan.configs.items()}
+        self._inside = {node: socket for node, socket in self._sockets.items() if node not in self._outside}
         self._is_touched = plan.is_resumed
         """May a daemon have been stopped?"""
         self._has_lapses = False
@@ -89,10 +92,12 @@ class Change:
                     self._take_turns(files)
                 else:
                     self._restart(START, files)
-                    self._await(AWAIT, tuple(self._sockets), self._within_s)
+                    self._await(AWAIT, tuple(self._sockets), self._within_s, self._sockets)
                 self._check_new()
             except _STOPPED as failure:
                 reason = _reason(failure)
+                if self._outside and self._is_touched:  # The cluster cannot form with the old files either.
+                    raise _stuck(reason) from None
                 self._tell(self._session.progress.warn, f"{reason}. Going back to the old files.")
                 self._go_back(f"{reason}.\nThe rollback also failed: ", {FAILED: self._plan.new})
                 self.is_undone = not self._has_lapses
@@ -119,7 +124,7 @@ class Change:
                 files = {DEFAULT_PATH: self._plan.record.old, **kept}
                 self._restart(START_OLD, files, is_needed=False)
                 within_s = PATIENCE_S if self._has_lapses else max(self._within_s, PATIENCE_S)
-                self._await(AWAIT_OLD, self._before.online, within_s)
+                self._await(AWAIT_OLD, self._before.online, within_s, self._inside)
                 self._release()
             else:
                 self._end_maintenance()
@@ -137,6 +142,8 @@ class Change:
         def look() -> NotYet | None:
             known = self._nodes.in_maintenance(self._sockets)
             unaware = [node for node, knows in known.items() if knows is False or not (knows or self._is_touched)]
+            serving = self._nodes.in_service({node: self._sockets[node] for node in self._outside})
+            unaware = [node for node in unaware if node in self._inside or node in serving]
             return NotYet(stated(unaware, "does not know of the maintenance")) if unaware else None
 
         self._turn(holds_maintenance=True)
@@ -145,13 +152,13 @@ class Change:
             try:
                 cib = session.applied().cib
             except HashellError:
-                if not self._is_touched:
+                if self._inside and not self._is_touched:
                     raise
             else:
-                if not properties(cib).is_in_maintenance:
+                if self._inside and not properties(cib).is_in_maintenance:
                     self._commit(lambda: set_property(session.applied().cib, MAINTENANCE, "true"))
             _wait(look, PATIENCE_S)
-            if not self._is_touched:
+            if self._inside and not self._is_touched:
                 _wait(self._idle, PROBES_S)
 
     def _restart(self, text: str, files: Mapping[str, Mapping[str, bytes]], *, is_needed: bool = True) -> None:
@@ -210,14 +217,14 @@ class Change:
         if lost := missing(wanted, places_of(self._session)):
             raise Failed(f"With the new files, {lost}")
 
-    def _await(self, text: str, online: tuple[str, ...], within_s: float) -> None:
+    def _await(self, text: str, online: tuple[str, ...], within_s: float, heard: Collection[str]) -> None:
         """Wait until the cluster has formed, and is idle under one DC. Probes may take longer than it takes to form."""
         session = self._session
         since: dict[Epoch, float] = {}
 
         def formed() -> NotYet | None:
             try:
-                return _unless(checks.unformed(status_now(session), self._sockets, online, self._before))
+                return _unless(checks.unformed(status_now(session), heard, online, self._before))
             except HashellError as silence:
                 return NotYet(str(silence))
 
@@ -241,12 +248,12 @@ class Change:
         return _unless(busy)
 
     def _release(self) -> None:
-        """If a resource has ended meanwhile, the cluster has to recover it. Otherwise it has no reason to act."""
+        """The cluster has no reason to act, unless a resource has ended meanwhile, or a node has come back."""
         session = self._session
         session.forget()
         if lost := missing(self._before.places, places_of(session)):
             self.warnings.append(f"Meanwhile, {lost}.")
-        elif not session.options.force and (
+        elif not (session.options.force or self._outside) and (
             harm := interruptions(session, Intent(edits=self._ending()), self._before.failing or ())
         ):
             raise Failed(f"at the end of the maintenance the cluster would {harm}")
@@ -260,6 +267,8 @@ class Change:
             self._turn(holds_maintenance=self._before.was_in_maintenance)
 
     def _ending(self) -> tuple[Edit, ...]:
+        if not self._inside:
+            return ()
         cib, value = self._session.applied().cib, self._before.maintenance_value
         if self._before.was_in_maintenance or not properties(cib).is_in_maintenance:
             return ()

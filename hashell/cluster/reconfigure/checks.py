@@ -12,15 +12,12 @@ from hashell.cluster.reconfigure.nodes import Survey
 from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import modes_of
 from hashell.cluster.service import UNIT
+from hashell.configuration.floating import floating_addresses
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
-from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.config.file import to_settings
 from hashelld.config.values import DaemonConfig
-from hashelld.model.addresses.floating import address_parameter
-from hashelld.model.addresses.hosts import is_address
 from hashelld.model.duration import format_duration
-from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 from hashelld.wire.log import Electorate
@@ -70,7 +67,7 @@ def forbidden(
     if new.cluster_name != old.cluster_name:
         yield f"the cluster is called {old.cluster_name}, and keeps its name: cluster init creates another one"
     if new.keys != old.keys:
-        yield "the file names another key: to change keys, see hashell-security(7)"
+        yield "the file names another key file: to replace the key, use cluster reconfigure --new-key"
     for key in ("state", "socket"):
         if getattr(new, key) != getattr(old, key):
             yield f"node.{key} {_FOR_LIFE}: use cluster stop NODE, edit its file, and use cluster start NODE"
@@ -133,17 +130,16 @@ def of_machine(node: str, survey: Survey, new: DaemonConfig) -> Iterator[str]:
     held = {one.ip for one in survey.networks.addresses}
     for address in new.own.addresses:
         if held and ip_address(address) not in held and not ip_address(address).is_loopback:
-            yield f"{node} does not have the address {address}: add it there first, beside the old one"
+            way = f"add it there first, or name the right one with --address {node}=ADDRESS"
+            yield f"{node} does not have the address {address}: {way}"
 
 
 def of_addresses(new: DaemonConfig, cib: Cib) -> Iterator[str]:
     """A node may have an address only because a resource runs there."""
     owners = {ip_address(address): entry.name for entry in new.nodes for address in entry.addresses}
-    for resource in (one for one in cib.resources if isinstance(one, Primitive)):
-        parameter = address_parameter(effective_agent(cib, resource))
-        address = parameters_of(cib, resource).get(parameter, "").partition("/")[0] if parameter else ""
-        if is_address(address) and (node := owners.get(ip_address(address))):
-            yield f"{address} is the floating address of {resource.id}: {node} needs an address of its own"
+    for address, resource in floating_addresses(cib).items():
+        if node := owners.get(address):
+            yield f"{address} is the floating address of {resource}: {node} needs an address of its own"
 
 
 def of_takeover(old: DaemonConfig, new: DaemonConfig, cib: Cib) -> Iterator[str]:

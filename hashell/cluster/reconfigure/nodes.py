@@ -30,7 +30,7 @@ from hashell.refusals import refuse
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.config.limits import CONFIG_BYTES_MAX
-from hashelld.config.values import NodeEntry
+from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.model.option import parse_boolean
 from hashelld.model.text import TOML, TextRefused, text_of
 from hashelld.wire.undecodable import UNDECODABLE
@@ -47,6 +47,8 @@ _ASK_DAEMON: Final = Script.beside(__file__, "ask_daemon.sh")
 _NOTE: Final = Script.beside(__file__, "note.sh")
 _FORGET: Final = Script.beside(__file__, "forget.sh")
 _WRITE_CONFIG: Final = Script.beside(__file__, "write_config.sh")
+_READ_KEYS: Final = Script.beside(__file__, "read_keys.sh")
+_WRITE_KEYS: Final = Script.beside(__file__, "write_keys.sh")
 
 
 class Survey(msgspec.Struct, frozen=True, kw_only=True):
@@ -79,12 +81,19 @@ class _Link(msgspec.Struct):
 
 class _Status(msgspec.Struct):
     links: list[_Link]
+    dc: str | None = None
+
+
+class _Instance(msgspec.Struct):
+    agent: str
+    nodes: list[str] = []
 
 
 class _Report(msgspec.Struct):
     """The part of `hashell --json status` that is needed here."""
 
     status: _Status
+    instances: list[_Instance] = []
 
 
 class Nodes:
@@ -96,6 +105,11 @@ class Nodes:
         """The nodes that were reached, and by which name or address."""
         self.services: dict[str, Service] = {}
         """The service of the arbiter, which may be one of several on its machine."""
+
+    def expect_at(self, addresses: Mapping[str, Sequence[str]]) -> None:
+        """Let ssh check the host key at a node's new address against the one that it knows for the node's name."""
+        known = {**self._runner.addresses(), **{node: own[0] for node, own in addresses.items() if own}}
+        self._runner = msgspec.structs.replace(self._runner, addresses=lambda: known)
 
     def survey_here(self) -> Survey:
         """Ask this machine, with the rights of this process: it has to take the lock itself."""
@@ -184,6 +198,22 @@ class Nodes:
             found += [f"{node} does not hear {peer}" for peer in silent]
         return found
 
+    def in_service(self, sockets: Mapping[str, str]) -> list[str]:
+        """The nodes whose daemon has a DC or runs resources. Any other can be stopped without the maintenance."""
+        found = []
+        for node, answer in _whole(self._shell(sockets, "--json", "status")).items():
+            with suppress(*UNDECODABLE):
+                report = msgspec.json.decode(answer.out, type=_Report)
+                resources = (one for one in report.instances if not one.agent.startswith("stonith:"))
+                if report.status.dc or any(node in one.nodes for one in resources):
+                    found.append(node)
+        return found
+
+    def keys(self, configs: Mapping[str, DaemonConfig]) -> dict[str, str]:
+        """The text of each node's key files."""
+        answers = self._examine({node: _READ_KEYS.given(paths=config.keys) for node, config in configs.items()})
+        return {node: "\n".join(answer.texts("keys")) for node, answer in answers.items()}
+
     def note(self, record: ReconfigureRecord, limit_s: float) -> list[str]:
         """Write the record. This and the following methods return what has failed."""
         content = msgspec.json.encode(record)
@@ -193,6 +223,18 @@ class Nodes:
     def forget(self, limit_s: float) -> list[str]:
         """Remove the record."""
         return self._change({node: _FORGET.given(record=self._record(node)) for node in self.routes}, limit_s)
+
+    def load_keys(
+        self, configs: Mapping[str, DaemonConfig], keys: Iterable[str], old: Iterable[str], limit_s: float
+    ) -> list[str]:
+        """Write the key files, and have the daemons read them. Copies with one of the `old` keys are deleted."""
+        content = "".join(f"{key}\n" for key in keys).encode()
+        script = _WRITE_KEYS.given(content=content, size=len(content), old="\n".join(old).encode())
+        scripts = {
+            node: script.given(paths=config.keys, state=config.state) + service_script("reload", self._service(node))
+            for node, config in configs.items()
+        }
+        return self._change(scripts, limit_s)
 
     def stop(self, limit_s: float) -> list[str]:
         """Stop the daemons."""

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster import instances
-from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_node
+from hashell.cluster.config_files import Member, addresses_in, arbiter_in, names_in, with_addresses, with_node
 from hashell.cluster.daemon_config import config_of
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
@@ -40,6 +40,11 @@ from hashelld.wire.client import Cleanup, StatusIs
 
 IDLE_S: Final = 15.0
 _UNFINISHED: Final = "an earlier change is unfinished: cluster reconfigure --back takes it back on the other nodes"
+_NOT_FINISHED: Final = "cluster reconfigure did not finish: run it again, or use cluster reconfigure --back"
+_ALL_NEEDED: Final = (
+    "all nodes take part: start a missing one (cluster start), name its new address (--address), "
+    "or remove it (cluster remove)"
+)
 _TRIAL: Final = re.compile(rf"hashelld: {re.escape(DEFAULT_PATH)}\.\w+(:\d+)?: ")
 """How `hashelld check` names the copy that it was given. Its lines are not those of the user's file."""
 
@@ -62,6 +67,9 @@ class ReconfigureRequest(msgspec.Struct, frozen=True, kw_only=True):
     """Changes the arbiter or the quorum disk in the text of a node's file. The arbiter itself takes no part in that."""
     added: tuple[Member, ...] = ()
     """New nodes that the files are to name. Their own machines are not touched."""
+    addresses: dict[str, tuple[str, ...]] = {}
+    """The new addresses of nodes."""
+    replaces_key: bool = False
 
 
 class ReconfigurePlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -95,27 +103,31 @@ class Planner:
         self._status: StatusIs | None = None
         self._cib: Cib | None = None
         self._notes: list[str] = []
+        self._outside: tuple[str, ...] = ()
+
+    def configs(self, here: Survey) -> dict[str, DaemonConfig]:
+        """The files of all nodes, for a change that leaves them as they are."""
+        with self._session.progress.waiting("checking the nodes"):
+            if self._examine(here) is not None:
+                refuse(_NOT_FINISHED)
+        return _configs(self._present())
 
     def plan(self, here: Survey) -> ReconfigurePlan:
         """The plan; `Refused` names all that stands in its way."""
-        own = str(config_of(text_in(here.config, here.host), here.host, DEFAULT_PATH).node)
-        if self._request.text is not None:
-            config_of(self._request.text, own, self._request.called)
-        if here.record is None:
-            self._session.status()  # Without a daemon, that error is the answer.
-        with suppress(HashellError):
-            self._status, self._cib = self._session.status(), self._session.applied().cib
-        members = tuple(here.record.old) if here.record else self._members()
-        begun = self._survey(own, here, members)
-        is_in_turns = self._request.third_vote is not None
+        request, begun = self._request, self._examine(here)
+        is_in_turns = request.third_vote is not None
         if is_in_turns and begun is not None and not begun.is_in_turns:
-            refuse("cluster reconfigure did not finish: run it again, or use cluster reconfigure --back")
-        old = begun.old if begun is not None else self._present() if is_in_turns else self._working_files()
+            refuse(_NOT_FINISHED)
+        base = self._present() if begun is None else begun.old
+        new = base if request.goes_back else self._new_files(base)
+        configs, edited = _configs(new), self._edited() if begun is None else []
+        if request.text is not None or request.addresses:
+            is_unsure = bool(edited if begun is None else begun.before.outside)
+            self._outside = self._cut_off(_configs(base), configs, is_unsure=is_unsure)
+        old = base if is_in_turns or self._outside or begun is not None else self._working_files(edited)
         old_configs = _configs(old)
-        new = old if self._request.goes_back else self._new_files(old if begun is not None else self._present())
-        configs = _configs(new)
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
-        is_needed = is_needed or self._request.sets_up_sbd or (is_in_turns and bool(self._edited()))
+        is_needed = is_needed or request.sets_up_sbd or (bool(edited) and not request.added)
         if is_needed and not self._request.goes_back:
             self._check_sbd(old_configs, configs)
             self._check(old_configs, configs)
@@ -142,7 +154,24 @@ class Planner:
             notes=tuple(self._notes),
         )
 
-    def _members(self) -> tuple[str, ...]:
+    def _examine(self, here: Survey) -> ReconfigureRecord | None:
+        """Ask the daemon and all machines. Returns the change that has begun, if there is one."""
+        request, text = self._request, text_in(here.config, here.host)
+        own = str(config_of(text, here.host, DEFAULT_PATH).node)
+        if request.text is not None:
+            config_of(request.text, own, request.called)
+        if here.record is None and own not in request.addresses:  # A daemon does not start without its address.
+            self._session.status()  # Without a daemon, that error is the answer.
+        with suppress(HashellError):
+            self._status, self._cib = self._session.status(), self._session.applied().cib
+        members = tuple(here.record.old) if here.record else self._members(text)
+        if unknown := [node for node in request.addresses if node not in members]:
+            refuse(f"{stated(unknown, 'is not in the cluster')}, which has {listed(members)}")
+        return self._survey(own, here, members)
+
+    def _members(self, toml: str) -> tuple[str, ...]:
+        if self._status is None and self._request.addresses:
+            return names_in(toml)
         status = self._session.status()
         left_out = status.quorum.arbiter if self._request.third_vote is not None else None
         return tuple(node for node in checks.members_of(status) if node != left_out)
@@ -150,7 +179,9 @@ class Planner:
     def _survey(self, own: str, here: Survey, members: tuple[str, ...]) -> ReconfigureRecord | None:
         """Ask all machines. Returns the change that has begun, if there is one."""
         files = [text_in(here.config, own), *([text_in(here.record.old.get(own, b""), own)] if here.record else ())]
-        known = [addresses_in(text) for text in (*files, self._request.text or "")]
+        wanted = addresses_in(self._request.text or "") | self._request.addresses
+        known = [*map(addresses_in, files), wanted]
+        self._nodes.expect_at(wanted)
         ways = {node: (node, *(way for one in known for way in one.get(node, ()))) for node in members if node != own}
         arbiter = arbiter_in(files[0])
         texts_here = (*files, self._request.text or "")
@@ -160,7 +191,7 @@ class Planner:
         refuse(
             *(f"{node}: {one.no_root}" for node, one in self._surveys.items() if one.no_root),
             *(f"cluster reconfigure is running on {node}" for node, one in self._surveys.items() if one.is_locked),
-            *(() if self._request.goes_back else unreached),
+            *((*unreached, _ALL_NEEDED) if unreached and not self._request.goes_back else ()),
             *([_UNFINISHED] if unreached and here.record and not self._request.goes_back else ()),
         )
         self._notes += unreached
@@ -168,7 +199,7 @@ class Planner:
             return here.record
         if self._request.goes_back:
             raise NothingToUndo(f"No change is under way. To undo the last one: cluster reconfigure {OLD}")
-        if (present := self._members()) != members and here.record is not None:
+        if (present := self._members(files[0])) != members and here.record is not None:
             self._nodes.routes.clear()
             return self._survey(own, msgspec.structs.replace(here, record=None), present)
         return None
@@ -199,9 +230,42 @@ class Planner:
         found, notes = texts.for_nodes(given, {node: text for node, text in present.items() if node not in apart})
         return {node: apart.get(node) or found[node] for node in present}, notes
 
-    def _working_files(self) -> dict[str, bytes]:
+    def _cut_off(
+        self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig], *, is_unsure: bool
+    ) -> tuple[str, ...]:
+        """The nodes that are not heard, if the change may cure that. Without a DC here, these are all nodes.
+
+        With `is_unsure`, the daemons may have read other addresses than the `old` ones.
+        """
+        status = self._status
+        entries = (entry for config in old.values() for entry in config.nodes if entry.name in new)
+        moved = {entry.name for entry in entries if {*entry.addresses} - {*new[entry.name].own.addresses}}
+        if not moved and not is_unsure:
+            return ()
+        if status is None or status.dc is None:
+            return tuple(new)
+        is_own_fault = is_unsure or any(link.is_missing for link in (status.setup.links if status.setup else ()))
+        unheard = (link.node for link in status.links if link.presence not in ("alive", "suspect"))
+        running = [node for node, one in self._surveys.items() if one.is_active]
+        return tuple(node for node in unheard if node in moved or (is_own_fault and node in running))
+
+    def _check_outside(self, new: Mapping[str, DaemonConfig]) -> None:
+        """A daemon that does not know of the maintenance would stop its resources."""
+        sockets = {node: new[node].socket for node in self._outside}
+        known = self._nodes.in_maintenance(sockets)
+        if serving := [node for node in self._nodes.in_service(sockets) if not known[node]]:
+            refuse(
+                f"{stated(serving, 'has a DC or resources apart from this node')}: run the command there, "
+                f"or first run cluster stop there"
+            )
+        self._notes.append(
+            f"{stated(self._outside, 'is outside the cluster')}, so a failure does not bring the old files back. "
+            "Resources may start or move there afterwards, as after cluster start."
+        )
+
+    def _working_files(self, edited: list[str]) -> dict[str, bytes]:
         """The files to go back to. One that was edited while its daemon ran has never worked, but the others have."""
-        present, edited = self._present(), self._edited()
+        present = self._present()
         sound = next((node for node in present if node not in (*edited, *self._instances())), None)
         if sound is None:
             self._doubt(
@@ -221,6 +285,8 @@ class Planner:
             self._notes += kept
         if request.third_vote is not None:
             found = {node: request.third_vote(text) for node, text in found.items()}
+        if request.addresses:
+            found = {node: with_addresses(text, request.addresses) for node, text in found.items()}
         if request.timers is not None:
             found = {node: texts.with_timers(text, request.timers) for node, text in found.items()}
         for member in request.added:
@@ -299,14 +365,19 @@ class Planner:
         A node that cannot join because of its timers is what this command fixes.
         """
         session = self._session
-        inactive = [node for node, one in self._surveys.items() if not one.is_active]
+        if self._outside:
+            self._check_outside(old)
+        inside = {node: config for node, config in old.items() if node not in self._outside}
+        if not inside:
+            return
+        inactive = [node for node in inside if not self._surveys[node].is_active]
         refuse(*([stated(inactive, f"does not run {UNIT}: use cluster start first")] if inactive else ()))
-        online = (session.status().node,) if _have_other_timings(old) else tuple(old)
+        online = (session.status().node,) if _have_other_timings(old) else tuple(inside)
 
         def look() -> NotYet | None:
             status = status_now(session)
-            if lacking := checks.unformed(status, old, online, Before()):
-                refuse(lacking)
+            if lacking := checks.unformed(status, inside, online, Before()):
+                refuse(lacking, _ALL_NEEDED)
             if busy := checks.unsettled(status, keeps_failing(session.applied_view())):
                 session.progress.update(f"waiting, because {busy}")
             return NotYet(busy) if busy else None
@@ -323,9 +394,11 @@ class Planner:
     def _before(self, begun: ReconfigureRecord | None) -> Before:
         """How the cluster is now; or how it was, while the maintenance of a change that has begun lasts."""
         status, cib = self._status, self._cib
-        if status is None or cib is None or (begun is not None and properties(cib).is_in_maintenance):
-            assert begun is not None
+        if begun is not None and (status is None or cib is None or properties(cib).is_in_maintenance):
             return begun.before
+        boots = {node: one.boot for node, one in self._surveys.items()}
+        if status is None or cib is None or {*self._outside} == {*boots}:
+            return Before(boots=boots, outside=self._outside)
         stays = self._request.third_vote is None  # The arbiter, or the disk.
         failing = keeps_failing(self._session.applied_view())
         return Before(
@@ -334,9 +407,10 @@ class Planner:
             online=begun.before.online if begun else tuple(view.node for view in status.nodes if view.online),
             voters=tuple(node for node in status.quorum.voters if stays or node in self._surveys),
             hears_arbiter=stays and status.setup is not None and status.setup.is_arbiter_heard,
-            places=places_of(self._session, failing),
+            places=tuple(one for one in places_of(self._session, failing) if one[1] not in self._outside),
             failing=tuple(sorted(failing)),
-            boots={node: one.boot for node, one in self._surveys.items()},
+            boots=boots,
+            outside=self._outside or msgspec.UNSET,
         )
 
     def _doubt(self, *risks: str) -> None:

@@ -23,6 +23,8 @@ class Before(msgspec.Struct, frozen=True, kw_only=True):
     """The resources that kept failing. They need not stay as they are. Old records leave this out."""
     boots: dict[str, str] = {}
     """The boot id of each node."""
+    outside: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
+    """The nodes that their old addresses kept out of the cluster; all, if none had a DC. Left out if there are none."""
 
 
 class ReconfigureRecord(msgspec.Struct, frozen=True, kw_only=True):

@@ -12,7 +12,8 @@ import msgspec
 
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
-from hashell.cluster.reconfigure.change import SCRIPT_S, STEPS, STEPS_BACK, Change
+from hashell.cluster.reconfigure.change import AWAIT, AWAIT_OLD, SCRIPT_S, STEPS, STEPS_BACK, Change
+from hashell.cluster.reconfigure.keys import replace_key
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
 from hashell.cluster.reconfigure.plan import NothingToUndo, Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.errors import Refused
@@ -64,8 +65,11 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
     if not here.is_root:
         raise Refused("Only root can reconfigure a cluster: it writes files and restarts services on all nodes.")
     with nullcontext() if is_dry or here.is_locked else alone():
+        planner = Planner(session, nodes, request)
+        if request.replaces_key:
+            return replace_key(session, nodes, planner.configs(here), within_s, run)
         with session.progress.waiting("checking the nodes"):
-            plan = Planner(session, nodes, request).plan(here)
+            plan = planner.plan(here)
         if is_dry or not plan.is_needed:
             if plan.has_leftovers and not is_dry:
                 nodes.forget(SCRIPT_S)
@@ -95,7 +99,9 @@ def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
     if not plan.is_needed:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
-    steps = STEPS_BACK if request.goes_back else STEPS
+    steps: tuple[str, ...] = STEPS_BACK if request.goes_back else STEPS
+    if plan.record.before.outside:
+        steps = tuple(AWAIT_OLD if step == AWAIT else step for step in steps)
     lines = []
     if plan.is_resumed:
         lines.append("An earlier change did not finish. Continuing from there.")

@@ -162,9 +162,31 @@ def links(facts: Facts) -> Iterator[Finding]:
     for link in status.setup.links:
         if link.is_missing:
             text = f"{status.node} does not have its address {link.address}, so it cannot use that link"
-            advice = "add the address to the machine again, or change it with cluster reconfigure"
-            yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+            wanted = (_successor(facts, one.address) if one.is_missing else one.address for one in status.setup.links)
+            command = f"cluster reconfigure --address {status.node}={','.join(wanted)}"
+            advice = "if the address has not changed for good, add it to the machine again instead"
+            yield Finding(WARNING, "link", "LINK", text, command=command, advice=advice)
         elif link.silent:
             text = stated(link.silent, f"is not heard over link {link.address} of {status.node}")
             advice = "check cables, switches and firewalls of that network"
             yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+
+
+def _successor(facts: Facts, missing: str) -> str:
+    """The address that this machine has got in place of another; a placeholder unless only one can be meant."""
+    from ipaddress import ip_address, ip_network
+
+    from hashell.configuration.floating import floating_addresses
+    from hashelld.io.addresses import netlink
+
+    old, links = ip_address(missing), facts.status.setup.links if facts.status.setup else ()
+    taken = {*floating_addresses(facts.cib), *(ip_address(link.address) for link in links)}
+    try:
+        held = netlink.addresses(old.version)
+    except OSError:
+        held = []
+    free = [one for one in held if not (one.ip in taken or one.ip.is_loopback or one.ip.is_link_local)]
+    found = [one for one in free if old in ip_network((one.ip, one.prefix), strict=False)]
+    if not found and len(links) == 1:
+        found = free
+    return str(found[0].ip) if len(found) == 1 else "ADDRESS"

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from hashell.cluster.config_files import addresses_in
+from hashell.cluster.config_files import addresses_in, new_key
 from hashell.cluster.reconfigure.change import AWAIT
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, RECORD_NAME
 from hashelld.config.file import DEFAULT_PATH
 from tests.labs.hosts.client import ClientProgram, Watch
-from tests.labs.hosts.netns import FLOATING, NET
+from tests.labs.hosts.netns import FLOATING, KEY, NET
 from tests.labs.loopback import environment
 from tests.labs.stacks.servers import WEB, HashelldLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
@@ -160,3 +160,29 @@ def test_a_command_that_was_killed_is_taken_back_from_another_node(lab: Hashelld
             command.communicate(timeout=LIMIT_S)
         lab.shell("node3", "cluster", "reconfigure", "--back", *LONG).ok()
     assert files(lab) == before
+
+
+def test_the_key_is_replaced_and_nothing_restarts(lab: HashelldLab) -> None:
+    def processes() -> list[str]:
+        line = "systemctl show -p MainPID hashelld; pgrep nginx"
+        return [lab.run(name, "sh", "-c", line).out for name in lab.names]
+
+    old, pids = files(lab, KEY), processes()
+    copy, other = f"/var/backups/hashell{KEY}.20260101-120000", f"/var/backups/hashell{KEY}.20250101-120000"
+    lab["node2"].write(copy, old["node2"], 0o600)
+    lab["node2"].write(other, new_key(), 0o600)
+    assert "3. Remove the old key" in lab.shell("node2", "cluster", "reconfigure", "--new-key", "--dry-run").ok().out
+    assert files(lab, KEY) == old
+    with Client(lab) as client, Watch(lab.network) as watch:
+        client.await_more()
+        ran = lab.shell("node2", "cluster", "reconfigure", "--new-key").ok()
+        client.await_more()
+    assert ([kind for kind, _ in client.seen], watch.changes, lab.fenced, processes()) == (["answer"], [], [], pids)
+    (new,) = set(files(lab, KEY).values())
+    assert (len(new.split()), new in old.values()) == (1, False)
+    assert [bool(files(lab, path)["node2"]) for path in (copy, other)] == [False, True]
+    history = lab.shell("node1", "history", "log").ok().out
+    assert "cluster reconfigure --new-key" in history
+    told = ran.out + ran.err + history + "".join(lab.log(name).read_text() for name in lab.names)
+    assert not any(key.strip() in told for key in (new, old["node1"]))
+    assert {"KEY", "ONGOING"}.isdisjoint(lab.shell("node3", "status").ok().out.split())

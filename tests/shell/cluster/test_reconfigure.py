@@ -117,7 +117,7 @@ def test_differences_have_derived_values_and_no_secrets() -> None:
         (NODES, NODES + DISK, "the quorum disk cannot be changed"),
         (NODES + DISK, NODES.replace("node2", "x").replace("node3", "node2").replace('"x"', '"node3"') + DISK, "order"),
         (NODES, f'[cluster]\nname = "other"\n{NODES}', "keeps its name"),
-        (NODES, f'[cluster]\nkey = "other.key"\n{NODES}', "to change keys, see hashell-security"),
+        (NODES, f'[cluster]\nkey = "other.key"\n{NODES}', "cluster reconfigure --new-key"),
         (NODES, f'[node]\nstate = "/srv"\n{NODES}', "node.state cannot be changed"),
     ],
 )
@@ -213,7 +213,20 @@ def test_a_resource_that_only_its_failures_keep_away_would_move() -> None:
     assert interruptions(shell.session, Intent(requests=(Cleanup(),))) == "move web"
 
 
-@pytest.mark.parametrize("words", ["", "--back --timers vm", "--timers azure", "--timers vm --within 0s"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        "",
+        "--back --timers vm",
+        "--timers azure",
+        "--timers vm --within 0s",
+        "--new-key --back",
+        "--new-key --timers vm",
+        "--address node1",
+        "--address node1=www",
+        "--address node1=10.0.0.5 --address node1=10.0.0.6",
+    ],
+)
 def test_wrong_lines_run_nothing(words: str) -> None:
     shell = Shell()
     with pytest.raises(Usage):

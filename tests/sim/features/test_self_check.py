@@ -180,22 +180,19 @@ def test_each_node_tells_its_own_sight_of_sbd_disks() -> None:
 
 
 @pytest.mark.parametrize(
-    ("files", "new", "severity", "words"),
+    ("files", "severity", "words"),
     [
-        ("a a", "", "", ""),
-        ("ab a", "b", "warning", "unfinished: append the new key to the key file on n2,"),
-        ("ab ab", "b", "note", "unfinished: make the new key the first line on n1 and n2,"),
-        ("ba ab", "b", "warning", "unfinished: make the new key the first line on n2,"),
-        ("ba ba", "b", "note", "unfinished: remove the old key on n1 and n2,"),
-        ("b ba", "b", "warning", "unfinished: remove the old key on n2,"),
-        ("ab a", "", "warning", "if key 2 in the file of n1 is the new one, append the new key to the key file on n2"),
-        ("ab", "b", "note", "The keys of n2 are not known"),
+        ("a a", "", ""),
+        ("ab a", "warning", "unfinished: n1 has several keys"),
+        ("ab ab", "note", "unfinished: n1 and n2 have several keys"),
+        ("ba ab", "warning", "unfinished: n1 and n2 have several keys"),
+        ("b ba", "warning", "unfinished: n2 has several keys"),
     ],
 )
-def test_the_status_names_the_next_step_of_a_key_replacement(files: str, new: str, severity: str, words: str) -> None:
+def test_the_status_tells_of_an_unfinished_key_replacement(files: str, severity: str, words: str) -> None:
     world = settled(2)
-    for name, keys in zip(world.names, files.split(), strict=False):
-        world.daemon(name).take(KeysLoaded(tuple(keys), new=new if new in keys else keys[0]))
+    for name, keys in zip(world.names, files.split(), strict=True):
+        world.daemon(name).take(KeysLoaded(tuple(keys)))
     agreed(world)
     found = [one for one in getattr(say(world, "status"), "findings", ()) if one.kind == "key"]
     assert [(one.severity, words in one.text) for one in found] == ([(severity, True)] if severity else []), found
