@@ -119,7 +119,7 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
             steps.copy_secrets(member, read_token(token).toml, replaces=False)
     text = _next_steps(status.cluster, [view.node for view in status.nodes], status.dc, has_sbd=plan.sbd is not None)
     networks = {name: one.networks for name, one in facts.items()}
-    text += second_network_text(plan.members, networks, plan.folder / CONFIG_NAME)
+    text += second_network_text(plan.members, networks)
     return Message(text=text, data={**data, "dc": status.dc})
 
 

@@ -3,28 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
 
 from hashell.cluster.config_files import Member
 from hashell.cluster.networks import Network, Networks, OwnAddress
 
 
-def second_network_text(members: Sequence[Member], machines: Mapping[str, Networks], config: Path) -> str:
+def second_network_text(members: Sequence[Member], machines: Mapping[str, Networks]) -> str:
     """Empty if there is none, or if it is a link already. The arbiter and remote nodes need not be in it."""
     full = [one for one in members if not one.is_arbiter and not one.is_remote]
     if len(full) < 2 or any(len(one.addresses) > 1 for one in members):
         return ""
     for network, found in _shared(members, machines):
         if all(one.name in found for one in full):
-            edits = (
-                f"""-e 's/"{one.addresses[0]}"/&, "{found[one.name].ip}"/'""" for one in members if one.name in found
-            )
+            linked = (one for one in members if one.name in found)
+            options = (f"--address {one.name}={one.addresses[0]},{found[one.name].ip}" for one in linked)
             return (
                 f"\n\nAll nodes are also in {network} ({found[full[0].name].interface} on {full[0].name}). As a second"
                 " link, it would keep them in contact when the first network fails. To use it, open the port there"
                 " too, and run:\n\n"
-                f"  sed {' '.join(edits)} {config} >/root/two-links.toml\n"
-                "  hashell cluster reconfigure /root/two-links.toml"
+                f"  hashell cluster reconfigure {' '.join(options)}"
             )
     return ""
 

@@ -30,7 +30,7 @@ from hashelld.model.wording import listed, stated
 from hashelld.wire.client import StatusIs
 
 
-STEPS: Final = (
+ACCEPT, SEND, REMOVE = STEPS = (
     "Let all daemons accept a new key, and delete hashell's copies of the old one",
     "Let all daemons send with the new key",
     "Remove the old key",
@@ -52,15 +52,20 @@ def replace_key(
         return Message(text=text, data=data | {"steps": list(STEPS)})
     session.intend(f"replace the cluster key on {listed(configs)}")
     run.turn()
-    ((new, key),) = _keys_in(new_key()).items()
-    secrets = {**known, new: key}
-    for step, names in zip(STEPS, ((used, *others, new), (new, used), (new,)), strict=True):
+    ((new, secret),) = _keys_in(new_key()).items()
+
+    def load(step: str, *names: str) -> None:
         session.progress.event(step)
-        failures = nodes.load_keys(configs, [secrets[name] for name in names], known.values(), SCRIPT_S)
+        keys = [secret if name == new else known[name] for name in names]
+        failures = nodes.load_keys(configs, keys, known.values(), SCRIPT_S)
         if not failures and (late := await_status(session, step, partial(_loaded, configs, names), within_s, Clock())):
             failures = [late.reason]
         if failures:
-            raise Failed(f"{'; '.join(failures)}\nThe old key is still accepted. Fix that, and repeat the command.")
+            raise Failed(f"{'; '.join(failures)}\nThe old key may still be accepted. Fix that, and repeat the command.")
+
+    load(ACCEPT, used, *others, new)
+    load(SEND, new, used)
+    load(REMOVE, new)
     return Message(text=f"The new key is the only one on {listed(configs)}.\n{_OUTDATED}", data=data)
 
 

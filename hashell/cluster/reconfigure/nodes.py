@@ -25,7 +25,7 @@ from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
-from hashell.errors import Refused
+from hashell.errors import Refused, Unreachable
 from hashell.refusals import refuse
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
@@ -199,14 +199,16 @@ class Nodes:
         return found
 
     def in_service(self, sockets: Mapping[str, str]) -> list[str]:
-        """The nodes whose daemon has a DC or runs resources. Any other can be stopped without the maintenance."""
+        """The nodes whose daemon may have a DC or resources. Any other can be stopped without the maintenance."""
         found = []
         for node, answer in _whole(self._shell(sockets, "--json", "status")).items():
+            is_idle = answer.code == Unreachable.exit_code
             with suppress(*UNDECODABLE):
                 report = msgspec.json.decode(answer.out, type=_Report)
                 resources = (one for one in report.instances if not one.agent.startswith("stonith:"))
-                if report.status.dc or any(node in one.nodes for one in resources):
-                    found.append(node)
+                is_idle = not report.status.dc and not any(node in one.nodes for one in resources)
+            if not is_idle:
+                found.append(node)
         return found
 
     def keys(self, configs: Mapping[str, DaemonConfig]) -> dict[str, str]:

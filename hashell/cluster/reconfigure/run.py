@@ -12,7 +12,7 @@ import msgspec
 
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
-from hashell.cluster.reconfigure.change import AWAIT, AWAIT_OLD, SCRIPT_S, STEPS, STEPS_BACK, Change
+from hashell.cluster.reconfigure.change import AWAIT, AWAIT_OLD, HOLD, RELEASE, SCRIPT_S, STEPS, STEPS_BACK, Change
 from hashell.cluster.reconfigure.keys import replace_key
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
 from hashell.cluster.reconfigure.plan import NothingToUndo, Planner, ReconfigurePlan, ReconfigureRequest
@@ -100,8 +100,9 @@ def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
     steps: tuple[str, ...] = STEPS_BACK if request.goes_back else STEPS
-    if plan.record.before.outside:
-        steps = tuple(AWAIT_OLD if step == AWAIT else step for step in steps)
+    if outside := plan.record.before.outside:
+        needless = (HOLD, RELEASE) if {*outside} == {*plan.new} else ()
+        steps = tuple(AWAIT_OLD if step == AWAIT else step for step in steps if step not in needless)
     lines = []
     if plan.is_resumed:
         lines.append("An earlier change did not finish. Continuing from there.")

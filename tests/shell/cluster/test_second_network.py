@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from hashell.cluster.config_files import Member
@@ -25,15 +23,13 @@ SECOND = "3: eth1    inet 10.1.0.{at}/24 scope global eth1\\       valid_lft for
 
 def text(members: tuple[Member, ...], *more: str) -> str:
     machines = {f"n{at}": networks_in((MACHINE + lines).format(at=at)) for at, lines in enumerate(more, start=1)}
-    return second_network_text(members, machines, Path("/etc/hashell/hashelld.toml"))
+    return second_network_text(members, machines)
 
 
 def test_a_shared_network_is_named_with_each_nodes_address() -> None:
     told = text((*PAIR, Member("n3", ("10.9.0.3",), is_arbiter=True)), SECOND, SECOND)
     assert "10.1.0.0/24 (eth1 on n1)" in told
-    assert (
-        """sed -e 's/"10.0.0.1"/&, "10.1.0.1"/' -e 's/"10.0.0.2"/&, "10.1.0.2"/' /etc/hashell/hashelld.toml""" in told
-    )
+    assert told.endswith("reconfigure --address n1=10.0.0.1,10.1.0.1 --address n2=10.0.0.2,10.1.0.2")
 
 
 @pytest.mark.parametrize("more", [("", ""), (SECOND, ""), (SECOND,)], ids=["bridges", "on one node", "one not reached"])
