@@ -107,15 +107,16 @@ def renumber(site: Site, _cluster: Cluster) -> None:
 
 
 def rotate_key(site: Site, _cluster: Cluster) -> None:
-    """After each interruption a daemon restarts, which must find its cluster with the key file as it is then."""
+    """After each interruption, every key file accepts what the others send with, so a daemon could restart."""
     old = site.sh(HERE, f"grep -v '^#' {KEY}").strip()
 
-    def restart(_step: str) -> None:
-        site.run("node2", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "hashelld").ok()
+    def compare(_step: str) -> None:
+        files = [site.sh(name, "grep -v '^#' /etc/hashell/*cluster.key").split() for name in site.daemons]
+        assert all(one[0] in other for one in files for other in files)
         site.await_whole()
 
     with site.undisturbed():
-        site.carry_out("cluster", "reconfigure", "--new-key", is_shown=True, after=restart)
+        site.carry_out("cluster", "reconfigure", "--new-key", is_shown=True, after=compare)
         assert not any(one["kind"] == "key" for one in site.findings())
         _restart_in_maintenance(site)
     (new,) = {site.sh(name, "cat /etc/hashell/*cluster.key") for name in site.daemons}

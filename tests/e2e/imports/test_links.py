@@ -103,8 +103,7 @@ def test_the_advice_of_init_makes_the_second_network_a_link(tmp_path: Path) -> N
     with NewMachines(tmp_path, Setup(names=NAMES)) as lab:
         connect_inner(lab)
         told = lab.shell("node1", "cluster", "init", *(f"{name}={lab[name].address}" for name in NAMES), "--ssh").ok()
-        edit, change = told.out.splitlines()[-2:]
-        lab.run("node1", "sh", "-ec", f"{edit}; {change} --yes").ok()
+        lab.run("node1", "sh", "-ec", f"{told.out.splitlines()[-1]} --yes").ok()
         assert_two_links(lab)
         lab.await_idle(*NAMES)
 

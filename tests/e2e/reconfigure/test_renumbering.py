@@ -19,7 +19,12 @@ from tests.labs.waiting import wait_until
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "nginx", "heartbeat:IPaddr2")]
 
 PAIR = ("node1", "node2")
-HOME = "location home web 10: node1\nrsc_defaults resource-stickiness=1000\n"
+HOME = """\
+location home web 10: node1
+rsc_defaults resource-stickiness=1000
+primitive power stonith:fence_dummy params pcmk_delay_base="node1:30s"
+"""
+"""node1 serves, and wins a race for the fencing."""
 
 
 @contextmanager
