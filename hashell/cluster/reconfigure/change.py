@@ -92,7 +92,8 @@ class Change:
                     self._take_turns(files)
                 else:
                     self._restart(START, files)
-                    self._await(AWAIT, tuple(self._sockets), self._within_s, self._sockets)
+                    text = AWAIT_OLD if self._outside else AWAIT
+                    self._await(text, tuple(self._sockets), self._within_s, self._sockets)
                 self._check_new()
             except _STOPPED as failure:
                 reason = _reason(failure)
