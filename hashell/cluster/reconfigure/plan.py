@@ -244,7 +244,7 @@ class Planner:
             return ()
         if status is None or status.dc is None:
             return tuple(new)
-        is_own_fault = is_unsure or any(link.is_missing for link in (status.setup.links if status.setup else ()))
+        is_own_fault = is_unsure or (status.setup is not None and any(link.is_missing for link in status.setup.links))
         unheard = (link.node for link in status.links if link.presence not in ("alive", "suspect"))
         running = [node for node, one in self._surveys.items() if one.is_active]
         return tuple(node for node in unheard if node in moved or (is_own_fault and node in running))
