@@ -10,7 +10,7 @@ from hashell.configuration.gate.gate import Gate
 from hashell.errors import Failed, HashellError, Refused, report_of
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
-from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation
+from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation, Table
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.session.source import note_shadow_of_error, with_source
@@ -58,7 +58,7 @@ class Ran(msgspec.Struct, frozen=True):
             return int(not self.outcome.is_ready)
         if isinstance(self.outcome, FencingHealth):
             return int(not self.outcome.is_working)
-        if isinstance(self.outcome, Message):
+        if isinstance(self.outcome, Message | Table):
             return int(self.outcome.is_bad)
         return int(isinstance(self.outcome, Simulation) and any(one.error for one in self.outcome.files))
 

@@ -19,7 +19,7 @@ from hashell.api.ways import Json, Order, Way, answer_in, error_of
 from hashell.api.worker import off_main_thread
 from hashell.client.connect import choose, keep_files_in_demo
 from hashell.client.variables import file_named, shadow_named
-from hashell.errors import HashellError, Usage, error_for
+from hashell.errors import HashellError, Refused, Usage, error_for
 from hashell.grammar.bind import resolve
 from hashell.grammar.registry import Command
 from hashell.grammar.words import join, split
@@ -174,7 +174,10 @@ class Cluster:
     def _run(self, order: Order) -> Json:
         with self._lock:
             self._check_open()
-            return answer_in(self._way.run(order))
+            answer = answer_in(self._way.run(order))
+        if answer.get("type") == "table" and answer.get("is_bad"):  # A program must not overlook the failure on a node.
+            raise Refused("\n".join((*(" ".join(row.values()) for row in answer["rows"]), answer["note"])))
+        return answer
 
     def _check_open(self) -> None:
         if self._is_closed:

@@ -57,7 +57,16 @@ class LocalPrograms:
             meant = told(call.environment, call.text, call.parameters, lambda name: read_secret(name, self._secrets))
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
-        ended = self.run(call.command, text=meant.stdin, environment=meant.environment, timeout_s=call.timeout_s)
+        try:
+            ended = output_of(
+                call.command,
+                text=meant.stdin,
+                environment=meant.environment,
+                timeout_s=call.timeout_s,
+                may_leave_server=True,
+            )
+        except OSError as error:
+            return Ended(code=None, err=f"{call.command[0]}: {error.strerror}")
         out, err = meant.without_secrets(ended.out, is_data=ended.code == 0), meant.without_secrets(ended.err)
         if call.action is None or ended.code is None:
             return Ended(code=ended.code, out=out, err=err, is_late=ended.is_late)

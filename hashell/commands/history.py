@@ -8,6 +8,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
+from hashell.commands.undo.steps import steps_of
 from hashell.configuration.lifetimes import now_of
 from hashell.configuration.masking import shown, shown_pair
 from hashell.configuration.selection import Selector
@@ -19,6 +20,7 @@ from hashell.grammar.scope import Scope
 from hashell.language.format import format_cib, unified
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.planning.failures.output import FailureOutput
+from hashell.session.marking import keeps_commands
 from hashell.session.options import Window
 from hashell.session.session import Session
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
@@ -95,13 +97,15 @@ def history_log(
 ) -> Outcome:
     """Show who changed what and when, newest last.
 
-    With ids, it shows only changes of these objects.
+    With ids, it shows only changes of these objects. Without, it also shows commands that change no configuration, such
+    as `cluster run`; one that is repeated between two changes is shown once. -1 and -2 in other commands skip these.
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
     window = window_of(session, since)
     wanted = frozenset(ids)
-    found = [e for e in all_entries(session) if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
+    entries = sorted((*all_entries(session), *_other_commands(session)), key=lambda e: e.version)
+    found = [e for e in entries if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
     meant = [e for e in found if agents or not e.agent]
     shown, cut = newest(meant, limit, "history log")
     notes = [cut if shown else "No entries."]
@@ -336,6 +340,20 @@ def all_entries(session: Session, *versions: str | None) -> tuple[HistoryEntry, 
     """The log, with the commits of agents, and with these versions even if `history log` leaves them out."""
     request = GetHistory(ENTRIES_ASKED, with_agents=True, with_commands=any(versions))
     return listed_or_named(session.expect(request, HistoryIs).entries, *versions)
+
+
+def _other_commands(session: Session) -> list[HistoryEntry]:
+    """The commands that have left nothing but their record. They are asked for apart, so they crowd out no change."""
+    if not keeps_commands(session.client):
+        return []
+    newest_of: dict[object, HistoryEntry] = {}
+    changes = 0
+    for step in steps_of(session.expect(GetHistory(ENTRIES_ASKED, with_commands=True), HistoryIs).entries):
+        if listed_or_named(step.entries):
+            changes += 1
+        else:
+            newest_of[changes, step.command, author_of(step.entries[0])] = step.entries[0]
+    return list(newest_of.values())
 
 
 def answer_with_incidents(session: Session) -> HistoryIs:

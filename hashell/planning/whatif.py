@@ -106,6 +106,12 @@ def quorum(view: ClusterView, *, is_there: bool) -> ClusterView:
     return msgspec.structs.replace(view, has_quorum=is_there)
 
 
+def all_joined(view: ClusterView) -> ClusterView:
+    """The nodes that only wait for a DC are online."""
+    nodes = (msgspec.structs.replace(one, online=True, pending=False) if one.pending else one for one in view.nodes)
+    return msgspec.structs.replace(view, nodes=tuple(nodes))
+
+
 def ticket(
     view: ClusterView, name: str, *, is_granted: bool | None = None, is_standby: bool | None = None
 ) -> ClusterView:

@@ -1,4 +1,4 @@
-"""Marks what a command changes, so that `undo` finds all of it in the cluster's log, from any node."""
+"""Marks what a command changes, so that `undo` and `history log` find all of it in the cluster's log, from any node."""
 
 from __future__ import annotations
 
@@ -38,6 +38,8 @@ class Marking:
         name = os.environ.get("SUDO_USER", "")[:_LOGIN_LENGTH]
         self.login = "".join(letter if letter.isalnum() or letter in ".@-" else "_" for letter in name)
         self.is_automatic = "OCF_RESOURCE_INSTANCE" in os.environ
+        self.public_line = ""
+        """What the record of this command has in place of its line."""
         self._is_held = self._needs_record = False
         self._mark = _new_mark()
 
@@ -65,7 +67,7 @@ class Marking:
         try:
             yield
         finally:
-            self._is_held, self._needs_record = was_held, False
+            self._is_held, self._needs_record, self.public_line = was_held, False, ""
 
     @contextmanager
     def flagged(self, flag: str) -> Iterator[None]:
@@ -95,7 +97,7 @@ class Marking:
         self._needs_record = False
         with suppress(HashellError):
             if keeps_commands(client):
-                client.ask(RecordCommand(masked_command(line), str(self.mark)), ANSWER_MS)
+                client.ask(RecordCommand(masked_command(self.public_line or line), str(self.mark)), ANSWER_MS)
 
 
 def keeps_commands(client: Client) -> bool:

@@ -90,7 +90,7 @@ def listed_or_named(entries: tuple[HistoryEntry, ...], *named: str | None) -> tu
 def find(entries: tuple[HistoryEntry, ...], wanted: str) -> int:
     """Where the entry of a version stands (`3.node1:17`, or its serial alone).
 
-    -1 is the newest and -2 the one before, as `history log` shows them: without the commits of agents.
+    -1 is the newest and -2 the one before, without the commits of agents and the mere records of commands.
     """
     counted = [at for at, entry in enumerate(entries) if not entry.agent and (entry.edits or entry.mark is None)]
     if re.fullmatch(r"-\d{1,18}", wanted) and -len(counted) <= int(wanted) < 0:

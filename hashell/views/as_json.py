@@ -45,6 +45,7 @@ def plain(value: object) -> Json:
                 "columns": list(value.columns),
                 "rows": [dict(zip(value.columns, row, strict=True)) for row in value.rows],
                 "note": value.note,
+                **({"is_bad": True} if value.is_bad else {}),
             }
         case Help() | Listing():
             return _listing(value)

@@ -59,6 +59,7 @@ _TABLE: Final[Schema] = {
         "columns": {"type": "array", "items": {"type": "string"}},
         "rows": {"type": "array", "items": {"type": "object", "additionalProperties": {"type": "string"}}},
         "note": {"type": "string"},
+        "is_bad": {"type": "boolean"},
     },
 }
 

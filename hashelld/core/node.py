@@ -46,7 +46,7 @@ from hashelld.core.events import (
     Woken,
     WorkEnded,
 )
-from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
+from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.lrm.queues import OrderDone, StatusChanged
 from hashelld.core.machines import Machines
@@ -64,6 +64,7 @@ from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.shutdown.self_fence import SelfFencing
 from hashelld.core.state import Draw
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId
+from hashelld.wire.fencing import BACK, LOST_QUORUM
 from hashelld.wire.peer import OrderResult, Report
 
 
@@ -403,8 +404,12 @@ class Node:
                 self.machines.claim.on_fenced(now, outcome)
 
     def _objection(self, target: NodeId) -> str:
-        claimed = "" if self.machines.claim.may_fence() else LOST_QUORUM
-        return claimed if self.role.dc is None else self.role.dc.controller.dc_fencing.objection(self._turn_ms, target)
+        if self.role.dc is not None:
+            return self.role.dc.controller.dc_fencing.objection(self._turn_ms, target)
+        if self.machines.claim.may_fence():
+            return ""
+        is_back = self.machines.claim.peer == target and self.state.membership.is_heard(target)
+        return BACK if is_back else LOST_QUORUM
 
     def _on_gap(self, now: Millis) -> None:
         """This node was not running: everything that it held for a limited time is void, before anything else."""

@@ -1,8 +1,16 @@
 """Messages and records about fencing that nodes exchange."""
 
+from typing import Final
+
 import msgspec
 
 from hashelld.model.ids import Incarnation, NodeId, Number, ResourceId, Version
+
+
+LOST_QUORUM: Final = "lost quorum"
+BACK: Final = "the node is back"
+GIVEN_UP: Final = (LOST_QUORUM, BACK)
+"""The reasons of fencings that the cluster has ended itself. They say nothing about the devices."""
 
 
 class CallDevice(msgspec.Struct, frozen=True, array_like=True, tag="call-device"):

@@ -68,5 +68,5 @@ def person_of(user: str, login: str) -> str:
 
 
 def is_command_record(change: Change) -> bool:
-    """Was the entry made by `RecordCommand`? It changes nothing, and only `undo` reads it."""
+    """Was the entry made by `RecordCommand`? It changes nothing, and only `undo` and `history log` read it."""
     return isinstance(change, Operation) and mark_of(change) is not None

@@ -10,9 +10,11 @@ import pytest
 
 from tests.install.guide import blocks_of
 from tests.labs.loopback import ROOT, SHELL_LIMIT_S, run_program
+from tests.shell.cluster.ssh.logins import Login
+from tests.shell.cluster.ssh.test_commands import shell_with
 
 
-AGENT, TRIAL, _ = blocks_of((ROOT / "man/hashell-writing-agents.7.md").read_text(encoding="utf-8"))
+AGENT, TRIAL, SPREAD = blocks_of((ROOT / "man/hashell-writing-agents.7.md").read_text(encoding="utf-8"))
 
 
 @pytest.fixture
@@ -68,3 +70,47 @@ def test_the_commands_install_describe_and_try_the_agent(tmp_path: Path) -> None
     assert tried == ["monitor", "start", "monitor", "stop", "monitor"]
     refusal = run_program("hashell", "ra", "validate", "ocf:local:Flag", "file=relative", more=variables).err
     assert "(file must be an absolute path)" in " ".join(refusal.split())
+
+
+SERVER = """#!/bin/sh
+pid=$OCF_RESKEY_file
+case $1 in
+    start) (while [ -e {root}/server.crm ]; do {output}; sleep 0.05; done) & echo $! >"$pid" ;;
+    stop) kill "$(cat "$pid")" && rm "$pid" ;;
+    monitor) [ -e "$pid" ] || exit 7; sleep 0.2; grep -q '^State:.[RSD]' "/proc/$(cat "$pid")/status" ;;
+    *) exec "${{0%/*}}/Flag" "$1" ;;
+esac
+"""
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("output", ["true", "echo serving; echo busy >&2"])
+def test_a_start_may_leave_a_server_that_keeps_the_output_of_the_agent(agent: Path, output: str) -> None:
+    """Its monitor fails if the server has died of a closed pipe."""
+    root = agent.parent
+    folder = root / "ocf/resource.d/local"
+    folder.mkdir(parents=True)
+    agent.rename(folder / "Flag")
+    (folder / "Server").write_text(SERVER.format(output=output, root=root))
+    (folder / "Server").chmod(0o755)
+    (root / "server.crm").write_text(f"primitive server ocf:local:Server params file={root}/pid\n")
+    variables = {"OCF_ROOT": f"{root}/ocf", "XDG_CACHE_HOME": str(root), "HASHELL_SOCKET": f"{root}/none"}
+    words = ("--cib", f"{root}/server.crm", "--yes", "configure", "rsctest", "server")
+    try:
+        assert run_program("hashell", *words, more=variables).ok().out.count("right") == 5
+    finally:
+        (root / "server.crm").unlink()
+
+
+def test_the_agent_is_copied_to_a_node_that_lacks_its_folders(agent: Path, tmp_path: Path) -> None:
+    """The other node has an empty folder behind the same link."""
+    (tmp_path / "there").mkdir()
+    (tmp_path / "here/resource.d/local").mkdir(parents=True)
+    (tmp_path / "here/resource.d").chmod(0o750)
+    agent.rename(tmp_path / "here/resource.d/local/Flag")
+    (tmp_path / "ocf").symlink_to("here")
+    shell = shell_with(Login(tmp_path, before="cat >$HOME/sent; exec <$HOME/sent; ln -sfn there $HOME/ocf"))
+    line = SPREAD.splitlines()[0].removeprefix("hashell ").replace("/usr/lib", str(tmp_path))
+    assert shell.run(f"{line} node2").rows == (("node2", "0", "copied"),)
+    assert codes(tmp_path / "there/resource.d/local/Flag", tmp_path / "active", "monitor") == [7]
+    assert (tmp_path / "there/resource.d").stat().st_mode & 0o777 == 0o750

@@ -24,7 +24,6 @@ SEEN = {
     "unheard_datagrams",
     "replayed_beats",
     "strangers",
-    "broken_handshakes",
     "malformed_messages",
     "malformed_requests",
 }
@@ -43,6 +42,7 @@ def test_junk_interrupts_nothing_and_is_counted(tmp_path: Path) -> None:
         wait_until(lambda: rss_kib(pid) - rss_before <= GROWTH_KIB_MAX, 60.0, "the daemon gives the memory back", 0.2)
         assert node.is_running()
         wait_until(lambda: drops(cluster).keys() >= SEEN, 20.0, f"all of {sorted(SEEN)} are counted", 0.5)
+        wait_until(lambda: "broken_handshakes" in node.shell("--json", "status").out, 20.0, "they are counted", 0.5)
         found = drops(cluster)
         print(found)
         assert found.keys() <= DROPS.keys()

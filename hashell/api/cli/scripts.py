@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import name_of, read_file
-from hashell.outcomes import Message
+from hashell.outcomes import Message, Table
 from hashell.run import Ran, mask_error, run_line
 from hashell.session.session import Session
 from hashell.views.render import show, tell
@@ -58,7 +58,7 @@ def _script_line(session: Session, line: str) -> None:
             show_in_file(ran.outcome, step.file, as_json=ran.as_json, appends=step.appends)
         else:
             show_result(ran)
-        if isinstance(ran.outcome, Message) and ran.exit_code:
+        if isinstance(ran.outcome, Message | Table) and ran.exit_code:
             raise Refused("the script stops here")
         line = step.rest
 

@@ -1,8 +1,12 @@
 # shellcheck shell=sh
 # Writes the file that is attached, with its mode and time.
-: "${path?}" "${mode?}" "${size?}" "${time?}"
+: "${path?}" "${mode?}" "${folder_modes?}" "${size?}" "${time?}"
 
-[ -d "${path%/*}/" ] || fail "the folder ${path%/*} is missing"
+folder='' rest=${path#/}
+for folder_mode in $folder_modes; do
+    folder=$folder/${rest%%/*} rest=${rest#*/}
+    [ -d "$folder" ] || mkdir -m "$folder_mode" "$folder" || exit
+done
 set -- -m "$mode" -s "$size"
 if [ -f "$path" ]; then
     # A copy of an image or an archive could fill /var.

@@ -15,7 +15,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
-from hashell.status.missing_votes import missing_voters, way_to_quorum
+from hashell.status.missing_votes import MAY_BE_AHEAD, missing_voters, way_to_quorum
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
@@ -279,6 +279,7 @@ def _third_vote(words: tuple[str, ...]) -> ArbiterRequest:
 
 def _force_start(session: Session) -> Outcome:
     lost = session.expect(ForceStart(is_question=True), Done).text
+    lost += f"\nThe missing nodes {MAY_BE_AHEAD}: services start with what is here."
     question = f"{lost}\nDo you confirm that they are off, and accept losing changes that only they stored?"
     session.intend(f"continue without a quorum: {lost}", requests=(ForceStart(),), question=question)
     with session.progress.waiting("waiting for the forced start"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 from difflib import unified_diff
 from pathlib import Path
@@ -13,10 +14,11 @@ from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import NO_LIMIT, Runner
 from hashell.cluster.ssh.script import Script
-from hashell.commands.cluster.answers import Answers, Machine, refuse_failures
+from hashell.commands.cluster.answers import Answers, Machine
 from hashell.errors import Refused
 from hashell.grammar.kinds import Use, flag, path, program
 from hashell.grammar.registry import command
+from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session.session import Session
 from hashell.start import load_views
@@ -36,12 +38,14 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run a command on nodes, by default on all.
 
     The command runs over ssh, on one node after the other. If you are root here, it runs as root there; otherwise as
-    the login user, without sudo. It has no time limit. The exit code is 1 if it fails on any node.
+    the login user, without sudo. It has no time limit. Every node's answer is printed, and the exit code is 1 if it
+    fails on any node. `history log` shows only the name of the program, because its arguments may be secret.
     """
     machines = _logged_in(session, "cluster run")
     names = nodes or machines.all_nodes()
     runner = machines.runner()
     runner.require_root(names)
+    session.marking.public_line = join(["cluster", "run", _without_arguments(line), *nodes])
     session.intend(f"run this on {listed(names)}: {line}")
     if runner.own in names:
         load_views()  # The command may update hashell on this node.
@@ -58,7 +62,8 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
     """Copy a file to other nodes, by default to all.
 
     The local file is copied over ssh to the same path, with its mode and modification time. An existing file keeps its
-    owner, and its old content is saved in /var/backups/hashell unless it is larger than 16 MiB.
+    owner, and its old content is saved in /var/backups/hashell unless it is larger than 16 MiB. Missing folders are
+    made, with the modes that they have here.
     """
     machines = _logged_in(session, "cluster copy")
     found = _plain_file(path)
@@ -70,7 +75,8 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
     runner.require_root(names)
     session.intend(f"copy {full} to {listed(names)}")
     mode = f"{found.st_mode & 0o777:o}"
-    script = _COPY.given(path=full, mode=mode, size=found.st_size, time=int(found.st_mtime))
+    folders = " ".join(f"{stat.S_IMODE(one.stat().st_mode):o}" for one in reversed(Path(full).parents[:-1]))
+    script = _COPY.given(path=full, mode=mode, folder_modes=folders, size=found.st_size, time=int(found.st_mtime))
     answers: Answers = []
     for node in names:
         with session.progress.waiting(f"copying {path} to {node}"):
@@ -82,7 +88,8 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
 def cluster_diff(session: Session, path: NodeFile, *nodes: Machine, checksum: Checksum = False) -> Outcome:
     """Compare a file between nodes, by default all.
 
-    Each node's file is compared with the first one's.
+    Each node's file is compared with the first one's. If a node cannot read it, a table has the answer of each node,
+    and the exit code is 1.
     """
     machines = _logged_in(session, "cluster diff")
     names = nodes or machines.all_nodes()
@@ -91,14 +98,19 @@ def cluster_diff(session: Session, path: NodeFile, *nodes: Machine, checksum: Ch
         answers: Answers = [(node, runner.run(node, script)) for node in names]
     if checksum:
         rows = tuple((node, ended.out.partition(" ")[0] or ended.err.strip()) for node, ended in answers)
-        return refuse_failures(answers, Table(columns=("node", "sha256"), rows=rows))
-    (first, original), *others = answers
-    parts: list[str] = []
-    for node, ended in others:
-        old, new = original.out.splitlines(), ended.out.splitlines()
-        parts += unified_diff(old, new, f"{first}:{path}", f"{node}:{path}", lineterm="")
-    told = Message(text=f"{path} is the same on {', '.join(names)}.", data={"differs": False})
-    return refuse_failures(answers, Listing(text="\n".join(parts) + "\n", language="diff") if parts else told)
+        return _judged(answers, ("node", "sha256"), rows)
+    texts = {node: ended.out.splitlines() for node, ended in answers if ended.code == 0}
+    first = next(iter(texts), "")
+    diffs = {
+        node: "\n".join(unified_diff(texts[first], lines, f"{first}:{path}", f"{node}:{path}", lineterm=""))
+        for node, lines in texts.items()
+    }
+    if any(ended.code != 0 for _, ended in answers):
+        told = {node: Ended(code=0, out=diff or f"the same as on {first}") for node, diff in diffs.items()}
+        return _table([(node, told.get(node, ended)) for node, ended in answers])
+    if any(diffs.values()):
+        return Listing(text="".join(f"{diff}\n" for diff in diffs.values() if diff), language="diff")
+    return Message(text=f"{path} is the same on {', '.join(names)}.", data={"differs": False})
 
 
 def _logged_in(session: Session, doing: str) -> Machines:
@@ -119,6 +131,14 @@ def _plain_file(path: str) -> os.stat_result:
     return found
 
 
+def _without_arguments(line: str) -> str:
+    """The program of a line of sh. No mask could find every secret in the rest, as in `echo root:x | chpasswd`."""
+    found = re.match(r"\s*([\w./-]+)(\s+\S|\s*$)", line)
+    if found is None:
+        return "..."
+    return f"{found[1]} ..." if found[2].strip() else found[1]
+
+
 def _run_on(session: Session, runner: Runner, node: str, line: str) -> Ended:
     """On this node, the user's command can ask on the terminal, so no spinner is drawn there."""
     script = _RUN.given(line=line, is_here=node == runner.own)
@@ -135,4 +155,10 @@ def _table(answers: Answers) -> Outcome:
         for node, ended in answers
         for text in (ended.out + ended.err).rstrip("\n").splitlines() or ("",)
     )
-    return refuse_failures(answers, Table(columns=("node", "exit", "output"), rows=rows))
+    return _judged(answers, ("node", "exit", "output"), rows)
+
+
+def _judged(answers: Answers, columns: tuple[str, ...], rows: tuple[tuple[str, ...], ...]) -> Table:
+    failed = [node for node, ended in answers if ended.code != 0]
+    note = f"It failed on {listed(failed)}." if failed else ""
+    return Table(columns=columns, rows=rows, note=note, is_bad=bool(failed))

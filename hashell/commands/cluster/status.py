@@ -6,6 +6,8 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
 from hashell.session.session import Session
 from hashell.status.overview import node_lines
+from hashelld.wire.client import LinkStatus
+from hashelld.wire.setup import Link
 
 
 @command("cluster", "status", examples=("cluster status",))
@@ -24,10 +26,25 @@ def cluster_status(session: Session) -> Outcome:
 
 @command("cluster", "links", examples=("cluster links",))
 def cluster_links(session: Session) -> Outcome:
-    """Show the links from this node to the others."""
-    rows = tuple(
-        (link.node, link.presence, "" if link.silence_ms is None else f"{link.silence_ms} ms ago", link.incarnation)
-        for link in session.status().links
-    )
+    """Show the links from this node to the others.
+
+    Each node has a row for each link, which is named by this node's address. The last three columns are about the node,
+    over whichever link.
+    """
+    status = session.status()
+    rows: list[tuple[str, ...]] = []
+    for peer in status.links:
+        heard = "" if peer.silence_ms is None else f"{peer.silence_ms} ms ago"
+        links = [one for one in (status.setup.links if status.setup else ()) if peer.node in one.peers]
+        of_peer = peer.presence, heard, peer.incarnation
+        rows += [(peer.node, one.address, _state_of(one, peer), *of_peer) for one in links or [Link(address="")]]
     note = "" if rows else "There is no other node."
-    return Table(columns=("node", "presence", "heard", "incarnation"), rows=rows, note=note)
+    return Table(columns=("node", "link", "state", "presence", "heard", "incarnation"), rows=tuple(rows), note=note)
+
+
+def _state_of(link: Link, peer: LinkStatus) -> str:
+    if link.is_missing:
+        return "address missing"
+    if peer.node in link.silent or peer.presence not in ("alive", "suspect"):
+        return "down"
+    return "loses large packets" if peer.node in link.narrow else "up"

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Usage
+from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.waiting.fencing import await_off
 from hashell.session.session import Session
+from hashell.status.missing_votes import is_claiming, way_to_quorum
 from hashell.views.incident_text import span_text
 from hashell.views.times import local_time
 from hashelld.wire.client import Done, FenceNode
@@ -42,6 +43,7 @@ def node_fence(
         raise Usage("Give only one of --confirm, --off and --reboot.")
     operation = "off" if off else "reboot" if reboot else ""
     if confirm:
+        _refuse_useless_confirmation(session)
         question = f"Is {node} really powered off? If it still runs, its resources will be active on two nodes."
     else:
         question = f"Fence {node}? All resources that it runs are interrupted."
@@ -55,6 +57,13 @@ def node_fence(
         return Message(text=text, data={"node": node, "confirmed": False, "device": by})
     fallback = f"{node} is confirmed as powered off." if confirm else f"{node} is being fenced."
     return Message(text=done.text or fallback, data={"node": node, "confirmed": confirm})
+
+
+def _refuse_useless_confirmation(session: Session) -> None:
+    """hashelld would refuse it, too, but only after the question, and without the way out."""
+    status = session.status()
+    if session.client.software == "hashelld" and not is_claiming(status) and (way := way_to_quorum(status)):
+        raise Refused(f"{status.node} has no quorum, and a confirmation does not change that: {way}", code="invalid")
 
 
 @command(

@@ -16,6 +16,7 @@ from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import PrimitiveRef, choice
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import ParameterName, ParameterValue
+from hashell.grammar.words import join
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -75,6 +76,8 @@ def resource_secret(
     if action == "set":
         if value is None:
             raise Incomplete("resource secret", f"the new value of {name}", "RESOURCE set NAME VALUE")
+        # The log knows the value only in this form of the line, without abbreviations and options.
+        session.command_line = join(["resource", "secret", primitive, "set", name, value])
         return _set(session, cib, primitive, name, value)
     value = value_of(resource_of(cib, primitive).params, name)
     if value is None:

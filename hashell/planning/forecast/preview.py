@@ -13,6 +13,7 @@ from hashell.planning.engine import briefly, next_plan, plan
 from hashell.planning.explain import explain
 from hashell.planning.forecast.changes import joined, planned
 from hashell.planning.holds import holds_in
+from hashell.planning.whatif import all_joined
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.moves import placed_as
@@ -64,6 +65,8 @@ def left_running(view: ClusterView, node: str) -> str:
 def explain_placement(session: Session, resource: ResourceId, node: NodeId | None) -> Why:
     """Explain why a resource runs where it does; with `node`, only what concerns that node."""
     view = as_without_dc(session.view())
+    if view.is_of_hashelld and not view.has_quorum:
+        view = all_joined(view)
     has_lost = any(one.unclean or one.pending for one in view.nodes)
     view = with_starts_held(view, session.status()) if has_lost else view
     found = briefly(view, lambda: explain(view, resource))

@@ -40,7 +40,7 @@ from hashelld.policy.state.stages import STAGES, Stage
 from hashelld.wire.client import Cleanup, FenceNode, Request, SetAttribute, SetTicket
 
 
-NO_QUORUM: Final = Obstacle("no-quorum", "", "The cluster has no quorum", "cluster start --all")
+NO_QUORUM: Final = Obstacle("no-quorum", "", "The cluster has no quorum. To see the way out", "cluster quorum")
 LOST: Final = "lost"
 RULE: Final = "rule"
 _NEEDS_NODE: Final = frozenset({Want.RUNNING, Want.PROMOTED, Want.ON_NODE, Want.NODE_USABLE})

@@ -92,7 +92,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
     told += tuple(f"nothing starts while {one.node} is lost, " for one in facts.status.takeovers)
     told += tuple(f"{name} is lost, and ping nodes do not answer" for name in unclean if names_silent_pings(facts))
     for text in facts.status.notices:
-        if not text.startswith(told):
+        if not text.startswith(told) and "without it there is no quorum" not in text:
             advice = "" if facts.is_file else "see the log of the cluster's daemon"
             yield Finding(WARNING, "notice", "NOTICE", text, advice=advice)
 

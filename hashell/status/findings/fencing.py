@@ -12,6 +12,7 @@ from hashelld.model.agents.device import NULL
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
+from hashelld.wire.fencing import GIVEN_UP
 from hashelld.wire.work import awaiting_reset, read_fencing
 
 
@@ -66,11 +67,11 @@ def _unclean(facts: Facts, node: str) -> tuple[str, ...]:
 
 
 def failed_fencings(status: StatusIs) -> dict[str, Fenced]:
-    """The nodes whose last fencing failed, each with that attempt.
+    """The nodes whose last fencing failed, each with that attempt. One that was given up does not count.
 
     If the node was heard after that, and is lost now, the attempt belongs to an earlier absence.
     """
-    last = {str(one.target): one for one in status.fenced if one.level == NODE_LEVEL}
+    last = {str(one.target): one for one in status.fenced if one.level == NODE_LEVEL and one.reason not in GIVEN_UP}
     lost = (link for link in status.links if link.presence == "lost")
     heard_ms = {str(link.node): status.wall_ms - link.silence_ms for link in lost if link.silence_ms is not None}
     return {name: one for name, one in last.items() if not one.ok and heard_ms.get(name, 0) <= one.ended_ms}

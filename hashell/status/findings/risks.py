@@ -27,8 +27,8 @@ from hashelld.wire.log import Electorate
 CLOCKS_APART_MS: Final = 1_000
 """What beats need to arrive is far less."""
 _PROCESSES_ONLY: Final = "supervisor"
-STRAY_DATAGRAMS: Final = 100
-"""Fewer are not worth a note: each trial of the port, as in `cluster replace`, leaves some."""
+_STRAYS: Final = {"unheard_datagrams": 100, "broken_handshakes": 100}
+"""Fewer are not worth a note: trials of the port, restarts and changes of the key each leave some."""
 _LOCAL: Final = frozenset({"broken_clients", "malformed_requests", "refused_users", "refused_requests"})
 """The kinds of dropped messages that come from this machine, not over the network."""
 
@@ -55,7 +55,7 @@ def risks(facts: Facts) -> Iterator[Finding]:
     ):
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
     for one in (one for one in status.drops if one.kind not in ROUTINE):
-        if one.kind == "unheard_datagrams" and one.count < STRAY_DATAGRAMS:
+        if one.count < _STRAYS.get(one.kind, 0):
             continue
         what = DROPS.get(one.kind, "of a kind that this shell does not know")
         advice = "find the sender (io.dropped in the log of hashelld), and restrict access to the cluster's port"

@@ -28,7 +28,7 @@ from hashell.files import typed_line
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
 from hashell.interrupts import raise_if_ending
-from hashell.outcomes import Listing, Message, Outcome, Planned
+from hashell.outcomes import Listing, Message, Outcome, Planned, Table
 from hashell.run import Ran
 from hashell.session.draft import Stayed
 from hashell.session.session import Session
@@ -191,7 +191,7 @@ class Prompt:
             # `crm` answers or translates lines that are mistakes to hashell.
             if not isinstance(ran.outcome, Listing) and self._session.command_line == line.strip():
                 self._print_remarks(found, ran.outcome)
-            if step.rest and isinstance(ran.outcome, Message) and ran.exit_code:
+            if step.rest and isinstance(ran.outcome, Message | Table) and ran.exit_code:
                 return False  # In `verify; commit`, errors end the line, as they end a script.
         except Stayed:
             return False

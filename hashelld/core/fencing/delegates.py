@@ -21,11 +21,11 @@ from hashelld.core.backoff import backoff_ms
 from hashelld.core.effects import KillAgent, RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
-from hashelld.core.fencing.requests import BACK, Request, invocation_of
+from hashelld.core.fencing.requests import Request, invocation_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
 from hashelld.takeover.devices import levels_for, path_devices, steps_of
-from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled
+from hashelld.wire.fencing import BACK, AskDeviceCall, CallDevice, DeviceCalled
 
 
 ANSWERS_KEPT: Final = 16

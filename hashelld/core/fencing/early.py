@@ -10,9 +10,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from hashelld.cib.document import Cib
-from hashelld.core.fencing.requests import BACK, REPLACED, FencingDone, Key, Request
+from hashelld.core.fencing.requests import REPLACED, FencingDone, Key, Request
 from hashelld.model.ids import NodeId
 from hashelld.takeover.devices import Device
+from hashelld.wire.fencing import BACK
 
 
 @dataclass(slots=True, frozen=True)

@@ -39,7 +39,6 @@ from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.early import Early, EarlyRequests
 from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import (
-    BACK,
     REPLACED,
     FencingDone,
     Key,
@@ -52,6 +51,7 @@ from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.takeover.devices import Device, Step, levels_for, steps_of, why_none
+from hashelld.wire.fencing import BACK
 from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
 

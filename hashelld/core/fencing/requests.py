@@ -28,8 +28,6 @@ from hashelld.takeover.devices import Device, Level, Step
 from hashelld.takeover.hosts import Check
 
 
-LOST_QUORUM: Final = "lost quorum"
-BACK: Final = "the node is back"
 REPLACED: Final = "a newer request took its place"
 Objection: TypeAlias = Callable[[NodeId], str]
 """Why a node must not be fenced now; "": it may be."""

@@ -24,6 +24,7 @@ from hashelld.model.agents.device import WATCHDOG
 from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId
 from hashelld.takeover.topology import has_watchdog_level
 from hashelld.takeover.watchdog import by_hand, way_out
+from hashelld.wire.fencing import BACK
 from hashelld.wire.peer import EndYourself
 
 
@@ -119,7 +120,7 @@ class WatchdogFencing:
         if wait is None or (wait.told_ms is not None and heard == wait.incarnation):
             return []
         del self._waits[target]
-        return [_result(wait, "the node is back")]
+        return [_result(wait, BACK)]
 
     def in_progress(self) -> tuple[str, ...]:
         """What is waited for, for people."""

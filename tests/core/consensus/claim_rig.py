@@ -9,9 +9,10 @@ from hashelld.core.consensus.two_node import TwoNodeClaim
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
+from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.settings import PingSettings
 from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.fencing import LOST_QUORUM
 from hashelld.wire.log import Electorate
 from tests.core.fencing.fencing_rig import FABRIC, described
 from tests.core.node_rig import FIRST, B, Effects, NodeRig, voters

@@ -9,13 +9,14 @@ from hashelld.cib.document import Cib, Properties
 from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer, StonithOutput
-from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
+from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.fencing.watchdog import WatchdogFencing
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive, Template
 from hashelld.takeover.devices import Device
+from hashelld.wire.fencing import LOST_QUORUM
 from tests.core.node_rig import NodeRig, voters
 
 

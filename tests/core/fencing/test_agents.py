@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from hashell.language.lower import read_cib
-from hashelld.core.fencing.requests import BACK, LOST_QUORUM, REPLACED
+from hashelld.core.fencing.requests import REPLACED
 from hashelld.model.ids import NodeId
+from hashelld.wire.fencing import BACK, LOST_QUORUM
 from tests.core.fencing.fencing_rig import FABRIC, FENCE_X, FIRST, POWER, SCSI, SECOND, TARGET, Rig, cib, device
 
 

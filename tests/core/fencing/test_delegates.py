@@ -12,9 +12,8 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.delegates import DelegatedCalls, Delegates, device_callers
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.fencing.requests import BACK, LOST_QUORUM
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Version
-from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled
+from hashelld.wire.fencing import BACK, LOST_QUORUM, AskDeviceCall, CallDevice, DeviceCalled
 from tests.core.dc.dc_rig import IPMI, SAN
 from tests.core.fencing.fencing_rig import Rig
 from tests.core.node_rig import FIRST, A, B, C, NodeRig, voters

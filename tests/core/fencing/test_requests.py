@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.fencing.requests import BACK, FencingDone
+from hashelld.core.fencing.requests import FencingDone
 from hashelld.model.ids import NodeId
 from hashelld.takeover.devices import path_devices
+from hashelld.wire.fencing import BACK
 from hashelld.wire.work import FENCING, FENCING_DELAY
 from tests.core.fencing.fencing_rig import FIRST, SCSI, SECOND, TARGET, Rig, cib, described, device
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.fencing.requests import BACK
 from hashelld.core.fencing.watchdog import WatchdogFencing
 from hashelld.core.settings import Watchdog
 from hashelld.model.ids import Epoch
 from hashelld.takeover.devices import path_devices
+from hashelld.wire.fencing import BACK
 from hashelld.wire.work import WATCHDOG
 from tests.core.fencing.fencing_rig import FIRST, NODE, SECOND, TARGET, Rig
 from tests.core.node_rig import NodeRig, voters

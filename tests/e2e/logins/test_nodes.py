@@ -98,7 +98,7 @@ def test_run_gives_the_line_to_the_shell_of_the_login_and_shows_only_its_output(
         *(("node3", text) for text in ("node3", "0", "no terminal")),
     ]
     failed = walk.attempt("cluster", "run", "sh -c 'echo out of order >&2; exit 3'", *OTHERS)
-    assert (failed.code, [f"{name}: out of order" in failed.err for name in OTHERS]) == (1, [True, True])
+    assert (failed.code, failed.out.count("out of order")) == (1, 2)
 
 
 def test_copy_and_diff_carry_every_byte(walk: Walk) -> None:

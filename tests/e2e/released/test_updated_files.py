@@ -145,7 +145,11 @@ def test_cluster_run_goes_on_to_the_next_node_when_it_has_replaced_its_own_files
         cluster.start()
         more = {"HASHELL_SOCKET": str(cluster["node1"].socket), "PATH": f"{ssh.parent}:/usr/bin:/bin"}
         ran = run_program("hashell", "cluster", "run", update, "node1", "node2", more=more, root=installed)
-    assert ran.err.splitlines() == ["error: node2: this is the next node", "It succeeded on node1."]
+    if is_upgrade:
+        assert ran.err.splitlines() == ["error: node2: this is the next node", "It succeeded on node1."]
+    else:
+        assert (ran.code, "this is the next node" in ran.out) == (1, True)
+        assert (ran.out + ran.err).endswith("It failed on node2.\n")
 
 
 @pytest.mark.parametrize("program", LOADING)

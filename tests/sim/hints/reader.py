@@ -80,6 +80,8 @@ class Reader:
         )
         self.session.enter(level)
         self.transcript: list[str] = []
+        self.refused: list[str] = []
+        """The lines that were refused, or have failed."""
         self.repairs = dict(repairs or {})
         self._scene = scene
         self._tried: list[str] = []
@@ -90,6 +92,7 @@ class Reader:
             text = "\n".join(with_remarks(run_line(self.session, line).outcome, Theme(width=10_000)))
         except (Failed, Refused) as error:
             text = str(error)
+            self.refused.append(line)
         self.transcript.append(f"{self.session.level}# {line}\n{text}")
         return text
 
@@ -98,7 +101,7 @@ class Reader:
         looks = [start]
         for look in looks:
             for line in self.type(look).splitlines():
-                hints = [(hint, self._call(hint)) for hint in _hints(line)]
+                hints = [(hint, self._call(hint)) for hint in hints_in(line)]
                 if self._repairs_by_hand(line):
                     return True
                 for hint, call in hints:
@@ -136,7 +139,7 @@ class Reader:
         return top
 
 
-def _hints(line: str) -> Iterator[str]:
+def hints_in(line: str) -> Iterator[str]:
     for found in _HINT.finditer(line):
         assert all(first in line[: found.start()] for step, first in _JUDGED.items() if step in found[1]), line
         if not _BLANK.search(found[1]):

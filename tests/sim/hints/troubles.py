@@ -143,7 +143,7 @@ def _with_outdated_copy() -> Scene:
     return scene.wait(60_000)
 
 
-_FENCING = {"help fencing": _add_fencing}
+FENCING = {"help fencing": _add_fencing}
 _UNIT = "configure primitive mail systemd:mail op monitor interval=5s meta target-role=Stopped"
 TROUBLES: dict[str, Trouble] = {
     **_known("there is no quorum", "QUORUM,quorum", {"check the power": _power_on}),
@@ -162,11 +162,11 @@ TROUBLES: dict[str, Trouble] = {
     **_known("planning fails", "NO PLAN,unplanned"),
     **_known("plans keep being replaced", "UNSTABLE,replanning"),
     **_known("a resource runs twice", "DOUBLE,double", {"stop the wrong copy": _stop_one_copy}),
-    **_known("resources ran twice", "DOUBLE,UNSAFE,unsafe", _FENCING),
+    **_known("resources ran twice", "DOUBLE,UNSAFE,unsafe", FENCING),
     **_known("a failure was repaired", "EARLIER,earlier,RISK,risk"),
     **_known("a start fails everywhere", "DOWN,stopped,FAILED,failure", {"start failed": _repair}),
-    **_known("the stop of a dead resource failed", "BLOCKED", {"Fix the cause": _repair, **_FENCING}),
-    **_known("a resource seems to run after a failed stop", "blocked", {"Fix the cause": _repair, **_FENCING}),
+    **_known("the stop of a dead resource failed", "BLOCKED", {"Fix the cause": _repair, **FENCING}),
+    **_known("a resource seems to run after a failed stop", "blocked", {"Fix the cause": _repair, **FENCING}),
     **_known("a resource keeps failing", "LOOPING,looping"),
     **_known("a resource has used up a node", "LIMIT,limit"),
     **_known("a failure is ignored", "IGNORED,ignored"),

@@ -136,8 +136,8 @@ def test_without_quorum_nothing_waits_for_the_time_limit(site: Site) -> None:
     site.do("resource start lone")
     switch_off_all_but(site.world, "n1")
     site.world.run(30_000)
-    assert "no quorum: cluster start --all" in site.run("resource start lone").text
-    with pytest.raises(Failed, match="no quorum: cluster start --all"):
+    assert "no quorum. To see the way out: cluster quorum" in site.run("resource start lone").text
+    with pytest.raises(Failed, match=r"no quorum. To see the way out: cluster quorum"):
         site.run("resource start lone --wait")
     with pytest.raises(Refused, match=r"quorum.*cluster"):
         site.run("resource stop lone --wait")

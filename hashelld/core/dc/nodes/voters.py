@@ -71,7 +71,7 @@ class Voters:
                     return False
                 known = state.remembered.get(node)
                 is_new = known is None or known.stored == NO_VERSION
-                reason = f"{node} has {'no stored data yet' if is_new else 'lost its stored data'}"
+                reason = f"{node} has {'not joined yet' if is_new else 'lost its stored data'}"
                 self._change_votes(votes, reason, wall_ms)
                 return True
         return False
@@ -106,7 +106,7 @@ class Voters:
                 ended = (
                     "; two_node ends, because it is for two nodes" if electorate.two_node and not after.two_node else ""
                 )
-                self._order(after, f"{node} stored the log{ended}", wall_ms)
+                self._order(after, f"{node} has joined{ended}", wall_ms)
                 return True
         return False
 

@@ -118,7 +118,7 @@ def test_a_remote_node_is_added_once_and_without_a_vote(text, in_file, expected)
 def test_two_node_ends_with_the_entry_that_adds_a_third_voter(before, after, remark):
     dc = DcRig(voters(before, two_node=True), log=[commit("node c")], settings={"founding": voters("abc")})
     catch_up(dc, C)
-    assert changes(dc) == [ElectorateChange(after, f"c stored the log{remark}")]
+    assert changes(dc) == [ElectorateChange(after, f"c has joined{remark}")]
 
 
 # Lost data.
@@ -133,7 +133,7 @@ def test_a_voter_with_an_older_store_is_removed_and_gets_its_votes_back_by_a_sec
     assert dc.voters.sound == nodes("ab")
     dc.add()
     catch_up(dc, C)
-    assert changes(dc) == [ElectorateChange(before, "c stored the log")]
+    assert changes(dc) == [ElectorateChange(before, "c has joined")]
     assert dc.voters.sound == nodes("abc")
 
 
@@ -141,7 +141,7 @@ def test_a_voter_with_an_older_store_is_removed_and_gets_its_votes_back_by_a_sec
 def test_a_voter_that_never_had_data_is_not_said_to_have_lost_it(remembered):
     dc = DcRig(heard="b", stored={"remembered": remembered})
     catch_up(dc, C, is_voter=False)
-    assert changes(dc) == [ElectorateChange(voters("ab"), "c has no stored data yet")]
+    assert changes(dc) == [ElectorateChange(voters("ab"), "c has not joined yet")]
 
 
 @pytest.mark.parametrize(

@@ -127,6 +127,7 @@ def test_quorum_as_text_and_as_data() -> None:
     )
     found = said(shell, "cluster quorum")
     advice = "check the power and network of node4, then: cluster start node4. "
+    advice += "It may have newer data and a newer configuration. "
     advice += "If it is gone for good, make sure that it is powered off, then: cluster quorum force-start"
     assert found.text.splitlines() == [
         "quorum   NO",
@@ -284,7 +285,7 @@ def test_health_lists_problems_first_with_advice() -> None:
         "no quorum",
         "4 votes",
         "lost: nothing heard for 4.2 s",
-        "never been heard",
+        "has not been heard since",
         "node4 left",
         "history lost",
     ):

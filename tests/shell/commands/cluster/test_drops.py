@@ -20,11 +20,11 @@ def test_every_kind_is_shown_with_its_count_unless_ordinary_work_causes_it() -> 
     assert "refused_requests" not in about_port
 
 
-def test_the_few_datagrams_that_a_trial_of_the_port_leaves_are_the_only_ones_not_shown() -> None:
+def test_the_few_that_trials_of_the_port_and_restarts_leave_are_the_only_ones_not_shown() -> None:
     client = MemoryClient()
     status = replace(client.status, nodes=client.views, drops=tuple(Dropped(kind, 7) for kind in DROPS))
     shown = {one.text.split()[1] for one in examine(status, client.cib) if " dropped by node1: " in one.text}
-    assert set(DROPS) - shown == {"stale_messages", "unread_answers", "unheard_datagrams"}
+    assert set(DROPS) - shown == {"stale_messages", "unread_answers", "unheard_datagrams", "broken_handshakes"}
 
 
 def test_kinds_that_this_shell_does_not_know_are_shown_too() -> None:

@@ -83,7 +83,7 @@ def test_force_start_warns_and_asks() -> None:
     shell = Shell(answers=True)
     done = said(shell, "cluster quorum force-start")
     assert done.text == "node1 goes on alone"
-    assert shell.questions[0].startswith("node1 would vote alone.\nDo you confirm that")
+    assert shell.questions[0].startswith("node1 would vote alone.\nThe missing nodes may have newer data")
     asked = [request for request in shell.client.asked if isinstance(request, ForceStart)]
     assert asked == [ForceStart(is_question=True), ForceStart()]
 

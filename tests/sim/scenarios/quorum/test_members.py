@@ -189,7 +189,7 @@ def test_two_grow_to_three() -> None:
     shrinks_to(world, *world.names)
     assert not electorate(world, "n1").two_node
     assert shots(world, began) == []
-    assert any("n3 stored the log; two_node ends, because it is for two nodes" in text for text in history(world, "n1"))
+    assert any("n3 has joined; two_node ends, because it is for two nodes" in text for text in history(world, "n1"))
     finish(world)
     assert status_of(world, "n1").notices == ()
     gone = other(world, world.dc())
