@@ -39,10 +39,7 @@ class LocalPrograms:
         timeout_s: float = 60.0,
     ) -> Ended:
         """Run a program with `text` as its standard input, and wait until it ends."""
-        try:
-            return output_of(command, text=text, environment=environment, timeout_s=timeout_s)
-        except OSError as error:
-            return Ended(code=None, err=f"{command[0]}: {error.strerror}")
+        return _output(command, text, environment, timeout_s, is_agent=False)
 
     def start(self, command: Sequence[str]) -> Popen[bytes] | None:
         """Start a program with three pipes, and do not wait. None if it cannot be started."""
@@ -57,16 +54,7 @@ class LocalPrograms:
             meant = told(call.environment, call.text, call.parameters, lambda name: read_secret(name, self._secrets))
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
-        try:
-            ended = output_of(
-                call.command,
-                text=meant.stdin,
-                environment=meant.environment,
-                timeout_s=call.timeout_s,
-                may_leave_server=True,
-            )
-        except OSError as error:
-            return Ended(code=None, err=f"{call.command[0]}: {error.strerror}")
+        ended = _output(call.command, meant.stdin, meant.environment, call.timeout_s, is_agent=True)
         out, err = meant.without_secrets(ended.out, is_data=ended.code == 0), meant.without_secrets(ended.err)
         if call.action is None or ended.code is None:
             return Ended(code=ended.code, out=out, err=err, is_late=ended.is_late)
@@ -120,3 +108,12 @@ class LocalPrograms:
     ) -> AgentCall | None:
         """How to run an operation of an agent here; None if the agent is not installed, or is a systemd unit."""
         return InstalledAgents().call(agent, operation, resource, parameters)
+
+
+def _output(
+    command: Sequence[str], text: str, environment: Mapping[str, str] | None, limit_s: float, *, is_agent: bool
+) -> Ended:
+    try:
+        return output_of(command, text=text, environment=environment, timeout_s=limit_s, may_leave_server=is_agent)
+    except OSError as error:
+        return Ended(code=None, err=f"{command[0]}: {error.strerror}")

@@ -55,7 +55,7 @@ class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="
     is_log: bool = False
     """The newest rows come last, and must stay in sight."""
     is_bad: bool = False
-    """The command has failed on a node, which the note names: the exit code is 1."""
+    """The command has failed on a node, which the note names on standard error: the exit code is 1."""
 
 
 class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):

@@ -73,7 +73,8 @@ def render(outcome: Outcome, theme: Theme) -> list[str]:
 def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: bool = False, menu_rows: int = 0) -> None:
     """Write an outcome, and its warnings to standard error; an empty text writes nothing."""
     aside = ""
-    has_errors = isinstance(outcome, Planned) and bool(outcome.errors)  # They come first, and the warnings last.
+    # What has failed comes first, and the warnings last.
+    has_errors = outcome.is_bad if isinstance(outcome, Table) else isinstance(outcome, Planned) and bool(outcome.errors)
     if not has_errors:
         tell_warnings(outcome)
     if isinstance(outcome, Listing) and not as_json:
@@ -95,6 +96,8 @@ def tell_warnings(outcome: Outcome) -> None:
         warn(outcome.warnings)
     elif isinstance(outcome, Message):
         tell(*_warned(outcome.warnings), *outcome.notes)
+    elif isinstance(outcome, Table) and outcome.is_bad:
+        tell(f"error: {outcome.note}")
 
 
 def tell(*messages: str) -> None:

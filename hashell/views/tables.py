@@ -35,7 +35,7 @@ def render_table(table: Table, theme: Theme) -> list[str]:
             for r in _rows(table, theme)
         ]
         lines += columns(theme, [header, *body], indent=indent)
-    if table.note:
+    if table.note and not table.is_bad:
         for note in table.note.split("\n"):
             lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, note, indent=indent)]
     return lines

@@ -54,7 +54,7 @@ from hashelld.core.membership.presence import MESSAGES_STILL_FACTOR, Presence, P
 from hashelld.core.messages import Messages
 from hashelld.core.own_beat import OwnBeat
 from hashelld.core.planning import UNBOUNDED, Planning
-from hashelld.core.requests.records import record_output
+from hashelld.core.requests.records import record_failed_claims, record_output
 from hashelld.core.requests.shells import Requests
 from hashelld.core.requests.status import addresses_of
 from hashelld.core.settings import Settings
@@ -406,10 +406,10 @@ class Node:
     def _objection(self, target: NodeId) -> str:
         if self.role.dc is not None:
             return self.role.dc.controller.dc_fencing.objection(self._turn_ms, target)
-        if self.machines.claim.may_fence():
+        claim = self.machines.claim
+        if claim.may_fence():
             return ""
-        is_back = self.machines.claim.peer == target and self.state.membership.is_heard(target)
-        return BACK if is_back else LOST_QUORUM
+        return BACK if claim.is_possible and not claim.is_wanted() else LOST_QUORUM
 
     def _on_gap(self, now: Millis) -> None:
         """This node was not running: everything that it held for a limited time is void, before anything else."""
@@ -426,6 +426,7 @@ class Node:
 
     def _on_joined(self, now: Millis) -> None:
         """A DC let this node join: a quorum elected it, even if the beat that says so has not arrived yet."""
+        record_failed_claims(self.machines, now)
         if self.role.heard is None:
             self.role.missed_ms = now
             self.no_quorum.end()

@@ -184,7 +184,7 @@ def test_what_is_refused_today_blocks_nothing_and_can_be_mended(tmp_path: Path) 
         check_patterns(cluster)
         check_control_characters(cluster["node1"], tmp_path)
         node = cluster["node1"]
-        assert f"'{OPTION}' is not a valid destination for ssh" in node.shell("cluster", "run", "true").err
+        assert f"'{OPTION}' is not a valid destination for ssh" in node.shell("cluster", "run", "true").out
         script(node, f'node "{OPTION}" attributes a=1').ok()
         script(node, f'delete "{OPTION}"').ok()
         assert OPTION not in node.shell("configure", "show").ok().out

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.model.incident import DONE, FAILED, FENCING, Incident
 from hashelld.wire.client import NODE_LEVEL, RESOURCE_LEVEL, Fenced
 
 
@@ -37,6 +38,23 @@ class Ended(Struct, frozen=True):
         if self.done.ok or other.ok or (other.is_survived and self.done.incarnation != other.incarnation):
             return False
         return replace(self.done, incarnation=other.incarnation, began_ms=other.began_ms) == other
+
+    def incident(self, node: NodeId, wall_offset_ms: int, reason: str | None = None) -> Incident:
+        """Its record, as the node that has made the request writes it."""
+        done, ended_ms = self.done, self.ended_ms + wall_offset_ms
+        return Incident(
+            id=f"fencing.{done.target}.{node}.{ended_ms}",
+            kind=FENCING,
+            at_ms=ended_ms - self.duration_ms,
+            ended_ms=ended_ms,
+            node=done.target,
+            operation=done.operation if done.path is None else f"access {done.operation}",
+            device=done.device,
+            by=done.delegate or node,
+            reason=f"{done.target} was lost" if reason is None else reason,
+            error=done.reason,
+            outcome=DONE if done.ok else FAILED,
+        )
 
 
 class History:

@@ -6,6 +6,7 @@ from hashelld.core.incidents import output_record
 from hashelld.core.machines import Machines
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.incident import Incident
+from hashelld.wire.fencing import GIVEN_UP
 
 
 def write_records(machines: Machines, now: Millis, records: tuple[Incident, ...], *, is_urgent: bool) -> None:
@@ -19,6 +20,15 @@ def write_records(machines: Machines, now: Millis, records: tuple[Incident, ...]
 def record_cleanup(machines: Machines, now: Millis, node: NodeId | None, primitive: str | None) -> None:
     """Fail counts cannot tell that somebody has repaired a resource: they also expire, and are lost in a reboot."""
     write_records(machines, now, machines.state.incidents.cleanups(node, primitive), is_urgent=True)
+
+
+def record_failed_claims(machines: Machines, now: Millis) -> None:
+    """A node that could not fence its peer has joined it. Without a record, nobody could acknowledge the failure."""
+    state = machines.state
+    ended = (one for one in machines.fencer.history.take_unrecorded() if not one.done.ok)
+    newest = {one.done.target: one for one in ended if one.done.reason not in GIVEN_UP}
+    if records := tuple(one.incident(state.node, state.wall_offset_ms) for one in newest.values()):
+        write_records(machines, now, records, is_urgent=False)
 
 
 def record_output(machines: Machines, now: Millis) -> None:

@@ -14,6 +14,7 @@ from hashelld.wire.client import (
     Acknowledge,
     Answer,
     Changed,
+    ChangeQuorum,
     Cleanup,
     FenceNode,
     ForceStart,
@@ -81,7 +82,7 @@ class SimClient:
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """A change or a forecast takes time; the daemon answers everything else at once."""
         changes = MakeCommit | SetAttribute | Cleanup | Acknowledge | SetTicket | RecordCommand
-        if isinstance(request, changes | FenceNode | ForceStart | GetLog | GetForecast):
+        if isinstance(request, changes | ChangeQuorum | FenceNode | ForceStart | GetLog | GetForecast):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

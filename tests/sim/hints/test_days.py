@@ -128,5 +128,6 @@ def test_after_a_renumbering_the_node_names_the_command_for_its_new_address(node
 def test_after_a_deletion_the_hints_lead_to_a_healthy_cluster(what: str) -> None:
     scene = DELETIONS[what]()
     reader = Reader(scene, repairs=FENCING if "fencing" in what else {})
+    nodes = scene.session.node_names()
     follow(scene, reader)
-    assert reader.repairs == {}
+    assert (reader.repairs, scene.session.node_names()) == ({}, nodes)

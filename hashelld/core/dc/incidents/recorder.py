@@ -507,24 +507,11 @@ class Recorder:
         done, state = ended.done, self._state
         if done.operation == "on" and done.ok:
             return  # A node got its access back.
-        ended_ms = ended.ended_ms + state.wall_offset_ms
-        noticed = Incident(
-            id=f"fencing.{done.target}.{state.node}.{ended_ms}",
-            kind=FENCING,
-            at_ms=ended_ms - ended.duration_ms,
-            ended_ms=ended_ms,
-            node=done.target,
-            operation=done.operation if done.path is None else f"access {done.operation}",
-            device=done.device,
-            by=done.delegate or state.node,
-            reason=self._dc_fencing.reasons.get(done.target, f"{done.target} was lost"),
-            error=done.reason,
-            outcome=DONE if done.ok else FAILED,
-        )
+        noticed = ended.incident(state.node, state.wall_offset_ms, self._dc_fencing.reasons.get(done.target))
         of_node = (incident for incident in self.incident_log.about(FENCING) if incident.node == done.target)
         before = [incident for incident in of_node if incident.operation == noticed.operation][-1:]
         if ended.times > 1 and before and (before[0].error, before[0].outcome) == (noticed.error, FAILED):
-            self.incident_log.write(replace(before[0], ended_ms=ended_ms, times=before[0].times + 1))
+            self.incident_log.write(replace(before[0], ended_ms=noticed.ended_ms, times=before[0].times + 1))
         else:
             self.incident_log.write(noticed)
 

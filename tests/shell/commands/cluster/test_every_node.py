@@ -60,7 +60,8 @@ def test_a_script_stops_after_a_failure_on_one_node(tmp_path: Path, capsys: pyte
     script.write_text("cluster run 'echo first' node2 node3\ncluster run 'echo second' node3\n")
     with pytest.raises(Refused, match="script:1: the script stops here"):
         run_script(shell_with(Login(tmp_path, before=NODE2_IS_OFF)).session, str(script))
-    assert "first" in capsys.readouterr().out
+    printed = capsys.readouterr()
+    assert ("first" in printed.out, printed.err) == (True, "error: It failed on node2.\n")
 
 
 def test_each_link_to_each_node_has_a_row_with_its_state() -> None:
