@@ -10,8 +10,7 @@ import pytest
 
 from tests.install.guide import blocks_of
 from tests.labs.loopback import ROOT, SHELL_LIMIT_S, run_program
-from tests.shell.cluster.ssh.logins import Login
-from tests.shell.cluster.ssh.test_commands import shell_with
+from tests.shell.cluster.ssh.logins import Login, shell_with
 
 
 AGENT, TRIAL, SPREAD = blocks_of((ROOT / "man/hashell-writing-agents.7.md").read_text(encoding="utf-8"))

@@ -32,12 +32,13 @@ def cluster_links(session: Session) -> Outcome:
     over whichever link.
     """
     status = session.status()
+    own_links = status.setup.links if status.setup else ()
     rows: list[tuple[str, ...]] = []
     for peer in status.links:
         heard = "" if peer.silence_ms is None else f"{peer.silence_ms} ms ago"
-        links = [one for one in (status.setup.links if status.setup else ()) if peer.node in one.peers]
+        links = [one for one in own_links if peer.node in one.peers] or [Link(address="")]
         of_peer = peer.presence, heard, peer.incarnation
-        rows += [(peer.node, one.address, _state_of(one, peer), *of_peer) for one in links or [Link(address="")]]
+        rows += [(peer.node, one.address, _state_of(one, peer), *of_peer) for one in links]
     note = "" if rows else "There is no other node."
     return Table(columns=("node", "link", "state", "presence", "heard", "incarnation"), rows=tuple(rows), note=note)
 

@@ -13,6 +13,7 @@ from hashell.client.programs import LocalPrograms
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
+from tests.shell.memory import Shell
 
 
 ZSH = pytest.param("zsh", marks=pytest.mark.needs("zsh"))
@@ -77,3 +78,9 @@ class Login(LocalPrograms):
         timeout_s: float = 60.0,
     ) -> Ended:
         return super().run(command, text=text, environment=environment or self.environment, timeout_s=timeout_s)
+
+
+def shell_with(login: Login) -> Shell:
+    shell = Shell()
+    shell.programs.run = login.run  # type: ignore[method-assign]
+    return shell

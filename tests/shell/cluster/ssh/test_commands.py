@@ -16,8 +16,7 @@ from hashell.cluster.ssh.frame import PROGRAMS_FOLDER
 from hashell.outcomes import Message, Table
 from hashelld import __version__
 from tests.shell.cluster.new_machines import MEMBERS, plan_in
-from tests.shell.cluster.ssh.logins import FISH, TCSH, ZSH, Login
-from tests.shell.memory import Shell
+from tests.shell.cluster.ssh.logins import FISH, TCSH, ZSH, Login, shell_with
 
 
 GREETING = "printf Welcome; printf Welcome >&2"
@@ -27,12 +26,6 @@ START_UP = {
     "fish": (".config/fish/config.fish", "echo Hello; function mine; echo own; end"),
     "tcsh": (".cshrc", "echo Hello\nalias mine echo own"),
 }
-
-
-def shell_with(login: Login) -> Shell:
-    shell = Shell()
-    shell.programs.run = login.run  # type: ignore[method-assign]
-    return shell
 
 
 @pytest.mark.parametrize("name", ["bash", ZSH, FISH, TCSH])

@@ -12,6 +12,7 @@ from hashell.errors import Refused
 from hashell.language.lower import read_cib
 from hashell.outcomes import Listing, Message, Table
 from hashell.status.findings.risks import without_address
+from hashell.status.missing_votes import MAY_BE_AHEAD
 from hashelld.config.file import load
 from hashelld.io.peers import keys
 from hashelld.model.ids import NodeId
@@ -19,6 +20,9 @@ from hashelld.model.score import INFINITY
 from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus
 from tests.shell.memory import Shell
 from tests.shell.status.findings.examine import examine
+
+
+FORCE = "cluster quorum force-start"
 
 
 def said(shell: Shell, line: str) -> Message:
@@ -127,8 +131,7 @@ def test_quorum_as_text_and_as_data() -> None:
     )
     found = said(shell, "cluster quorum")
     advice = "check the power and network of node4, then: cluster start node4. "
-    advice += "It may have newer data and a newer configuration. "
-    advice += "If it is gone for good, make sure that it is powered off, then: cluster quorum force-start"
+    advice += f"It {MAY_BE_AHEAD}. If it is gone for good, make sure that it is powered off, then: {FORCE}"
     assert found.text.splitlines() == [
         "quorum   NO",
         "verdict  without quorum: 2 <= 4/2",

@@ -15,8 +15,7 @@ from hashell.views.as_json import to_json
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Link, Setup, Timers
-from tests.shell.cluster.ssh.logins import Login
-from tests.shell.cluster.ssh.test_commands import shell_with
+from tests.shell.cluster.ssh.logins import Login, shell_with
 from tests.shell.memory import Shell
 
 
