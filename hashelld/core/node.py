@@ -46,7 +46,7 @@ from hashelld.core.events import (
     Woken,
     WorkEnded,
 )
-from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
+from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.lrm.queues import OrderDone, StatusChanged
 from hashelld.core.machines import Machines
@@ -54,7 +54,7 @@ from hashelld.core.membership.presence import MESSAGES_STILL_FACTOR, Presence, P
 from hashelld.core.messages import Messages
 from hashelld.core.own_beat import OwnBeat
 from hashelld.core.planning import UNBOUNDED, Planning
-from hashelld.core.requests.records import record_output
+from hashelld.core.requests.records import record_failed_claims, record_output
 from hashelld.core.requests.shells import Requests
 from hashelld.core.requests.status import addresses_of
 from hashelld.core.settings import Settings
@@ -64,6 +64,7 @@ from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.shutdown.self_fence import SelfFencing
 from hashelld.core.state import Draw
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId
+from hashelld.wire.fencing import BACK, LOST_QUORUM
 from hashelld.wire.peer import OrderResult, Report
 
 
@@ -403,8 +404,12 @@ class Node:
                 self.machines.claim.on_fenced(now, outcome)
 
     def _objection(self, target: NodeId) -> str:
-        claimed = "" if self.machines.claim.may_fence() else LOST_QUORUM
-        return claimed if self.role.dc is None else self.role.dc.controller.dc_fencing.objection(self._turn_ms, target)
+        if self.role.dc is not None:
+            return self.role.dc.controller.dc_fencing.objection(self._turn_ms, target)
+        claim = self.machines.claim
+        if claim.may_fence():
+            return ""
+        return BACK if claim.is_possible and not claim.is_wanted() else LOST_QUORUM
 
     def _on_gap(self, now: Millis) -> None:
         """This node was not running: everything that it held for a limited time is void, before anything else."""
@@ -421,6 +426,7 @@ class Node:
 
     def _on_joined(self, now: Millis) -> None:
         """A DC let this node join: a quorum elected it, even if the beat that says so has not arrived yet."""
+        record_failed_claims(self.machines, now)
         if self.role.heard is None:
             self.role.missed_ms = now
             self.no_quorum.end()
