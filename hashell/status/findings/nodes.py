@@ -8,6 +8,7 @@ from typing import Final
 
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.outcomes.status import NodeLine
+from hashell.planning.heard import heard_nodes
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.fencing import failed_fencings
 from hashell.views.incident_text import span_text
@@ -43,8 +44,17 @@ def absent(facts: Facts) -> Iterator[Finding]:
             text = f"{node.node} {state}. {_wait(takeover, facts.status.wall_ms)}"
             label = "SILENT" if takeover.waits_for == RESTART_GRACE else "LOST"
             yield Finding(WARNING, "node", label, text, node=node.node, advice=_UNHEARD)
+        elif _waits_for_dc(facts, node):
+            continue
         elif node.state in _ABSENT and not _is_unused(facts, node) and not _is_outside(facts, node):
             yield _absent(facts, node, links.get(node.node))
+
+
+def _waits_for_dc(facts: Facts, node: NodeLine) -> bool:
+    """Is it there, with no cluster to join? Where the votes would do, the messages of a peer may be blocked."""
+    status = facts.status
+    lacks_votes = status.quorum.decision != "quorum" and node.node in heard_nodes(status)
+    return node.state == "pending" and status.dc is None and (node.node == status.node or lacks_votes)
 
 
 def _is_unused(facts: Facts, node: NodeLine) -> bool:
@@ -129,7 +139,7 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
         heard = "" if link.silence_ms is None else f": nothing heard for {span_text(link.silence_ms)}"
         return found("LOST", f"{name} is lost{heard}")
     if presence == "never":
-        return found("OFFLINE", f"{name} has never been heard by {facts.status.node}")
+        return found("OFFLINE", f"{name} has not been heard since hashelld started on {facts.status.node}")
     if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
         return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
     if node.state == "pending" or (is_left_out and presence == "alive"):

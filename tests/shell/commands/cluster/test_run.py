@@ -99,12 +99,10 @@ def test_a_command_on_every_node() -> None:
     assert isinstance(table, Table)
     assert table.rows[:3] == (("node1", "0", "6.1"), ("node1", "0", "6.2"), ("node2", "0", "6.1"))
     shell.programs.answers["run"] = Ended(code=1, err="no\n")
-    with pytest.raises(Refused, match="node2: no"):
-        shell.run("cluster run false node2")
+    assert shell.run("cluster run false node2").rows == (("node2", "1", "no"),)
     shell.programs.answers.clear()
     shell.programs.answers["ssh"] = Ended(code=None, err="ssh: not found")
-    with pytest.raises(Refused, match="It succeeded on node1"):
-        shell.run("cluster run true")
+    assert shell.run("cluster run true").note == "It failed on node2 and node3."
 
 
 @pytest.mark.parametrize("line", ["run 'apt-get -y upgrade'", "copy /etc/hosts", "stop node2", "restart --all"])
@@ -119,8 +117,9 @@ def test_work_of_unknown_length_is_not_cut_off(line: str) -> None:
 def test_a_stored_name_that_is_no_host_never_reaches_ssh(name: str) -> None:
     shell = Shell(f"node node1\nnode node2\nnode '{name}'\n")
     for line in ("cluster run true", f"cluster copy {__file__}", "cluster diff /etc/hosts"):
-        with pytest.raises(Refused, match="is not a valid destination for ssh"):
-            shell.run(line)
+        table = shell.run(line)
+        assert table.is_bad
+        assert any("is not a valid destination for ssh" in row[-1] for row in table.rows)
     remote = [words for words in shell.programs.ran if "ssh" in words]
     assert {words[-3] for words in remote} == {"--"}
     assert name not in repr(remote)
@@ -199,7 +198,7 @@ def test_constraints_of_a_removed_node_are_deleted_only_with_cascade() -> None:
 def test_links() -> None:
     table = Shell().run("cluster links")
     assert isinstance(table, Table)
-    assert table.rows[0] == ("node2", "alive", "20 ms ago", "")
+    assert table.rows[0] == ("node2", "", "up", "alive", "20 ms ago", "")
 
 
 def test_start_works_without_a_running_daemon() -> None:
