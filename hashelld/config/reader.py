@@ -259,7 +259,7 @@ class Reader:
 
     def _check_two_node(self, quorum: QuorumTable, votes: dict[NodeId, int], *, has_arbiter: bool) -> None:
         """What votequorum(5) allows with two_node and hashelld does not (hashelld-arbitration(7), TWO NODES)."""
-        if list(votes.values()) != [1, 1] and not has_arbiter:
+        if list(votes.values()) not in ([1], [1, 1]) and not has_arbiter:  # One of a pair may have been removed.
             self._report("quorum", 0, "two_node", "two_node is for two nodes with one vote each: remove it")
         if quorum.auto_tie_breaker:
             self._report("quorum", 0, "auto_tie_breaker", "auto_tie_breaker and two_node exclude each other")

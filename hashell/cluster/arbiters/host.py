@@ -14,7 +14,9 @@ from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Mem
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.machines import machines_of
+from hashell.cluster.sbd.service import UNTIE, needs_sbd
 from hashell.cluster.service import Service
+from hashell.cluster.ssh.runner import NOTHING
 from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import setting_aside
 from hashell.errors import Refused
@@ -108,29 +110,33 @@ class ArbiterHost:
         steps.start(member)
 
     def retire(self) -> None:
-        """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its key and secrets.
-
-        The files of any other may be the user's own, so they are only set aside.
-        """
-        service = self._ours
-        assert service is not None
-        node, text = self.node, self._host.files[service]
-        state = str(Path(DEFAULT_DIR, config_files.state_in(text) or SYSTEM_STATE))
-        aside = f"removed-{time.strftime('%Y%m%d-%H%M%S')}"
-        if is_made := bool(service.instance) and state == state_path(service.instance):
-            old = (f"{service.config}.old", f"{service.config}.failed")
-            own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), *old, service.config)
-            last = _DELETE.given(state=state, secrets=service.own_file("secrets"), files=own)
-        else:
-            last = _RENAME.given(file=service.config, aside=aside)
-        script = _STOP.given(unit=service.unit) + setting_aside((state,), aside, service) + last
-        with self._session.progress.waiting(f"{node}: stopping {service.name}"):
-            answer = self._machines.runner().run(self._way, script)
-        if answer.code != 0:
-            raise Refused(f"{node}: {answer.error}")
-        files = "its files and its store are deleted" if is_made else f"its file is {service.config}.{aside} now"
-        self._session.progress.event(f"{node}: {service.name} is stopped and disabled; {files}")
+        """Stop this cluster's daemon for good."""
+        assert self._ours is not None
+        retire_daemon(self._session, self._way, self.node, self._ours, self._host.files[self._ours])
         self._host, self._ours = self._cleared(), None
+
+
+def retire_daemon(session: Session, way: str, node: str, service: Service, text: str) -> None:
+    """Stop a daemon for good. An instance that hashell has made is deleted, with its key and secrets.
+
+    The files of any other may be the user's own, so they are only set aside.
+    """
+    state = str(Path(DEFAULT_DIR, config_files.state_in(text) or SYSTEM_STATE))
+    aside = f"removed-{time.strftime('%Y%m%d-%H%M%S')}"
+    if is_made := bool(service.instance) and state == state_path(service.instance):
+        old = (f"{service.config}.old", f"{service.config}.failed")
+        own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), *old, service.config)
+        last = _DELETE.given(state=state, secrets=service.own_file("secrets"), files=own)
+    else:
+        last = _RENAME.given(file=service.config, aside=aside)
+    sbd = UNTIE if needs_sbd(text, node) else NOTHING
+    script = _STOP.given(unit=service.unit) + sbd + setting_aside((state,), aside, service) + last
+    with session.progress.waiting(f"{node}: stopping {service.name}"):
+        answer = machines_of(session).runner().run(way, script)
+    if answer.code != 0:
+        raise Refused(f"{node}: {answer.error}")
+    files = "its files and its store are deleted" if is_made else f"its file is {service.config}.{aside} now"
+    session.progress.event(f"{node}: {service.name} is stopped and disabled; {files}")
 
 
 def retire(session: Session, member: Member) -> list[str]:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated
 
 from hashell.cluster import config_files
-from hashell.cluster.arbiters.former import former_arbiter
+from hashell.cluster.arbiters.former import former_arbiter, named_lately
 from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.interruption import repeatable
@@ -13,26 +13,20 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
 from hashell.cluster.overwriting import edit_config
 from hashell.cluster.procedures.recording import recorded
-from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import arbiter_request, change_third_vote
-from hashell.configuration.objects import carry_out
-from hashell.editing.change import delete
-from hashell.errors import HashellError, Refused, Unreachable, Usage
+from hashell.errors import HashellError, Unreachable, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Cascade, Kind, flag, host_candidates, node_candidates, number, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.session.retry import EventClock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.procedures import Procedure
 from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML
-from hashelld.wire.client import QuorumStatus, StatusIs
 
 
-SETTLE_S: Final = 10.0
 BySsh = Annotated[bool, flag("set up the machine from here by ssh, and update all nodes")]
 AsRemote = Annotated[bool, flag("add remote nodes: they run resources, but have no vote")]
 FurtherNode = Annotated[
@@ -64,7 +58,13 @@ def _removable(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [*members, *(Candidate(name, "no member") for name in sorted(former))]
 
 
-RemovedRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", offer=_removable, is_known_only=True)]
+def _was_named(_scope: Scope, text: str, _before: tuple[str, ...]) -> bool:
+    return named_lately(text) is not None
+
+
+RemovedRef = Annotated[
+    NodeId, Kind(name="node", help="a node, or the arbiter", offer=_removable, accepts=_was_named, is_known_only=True)
+]
 MemberRef = Annotated[NodeId, Kind(name="node", help="the dead node", offer=_members, is_known_only=True)]
 
 
@@ -178,59 +178,25 @@ def cluster_replace(session: Session, node: MemberRef) -> Outcome:
 def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = False) -> Outcome:
     """Remove a node from the cluster permanently.
 
-    The node is removed from the configuration and loses its vote. Even with --force, it must first be stopped (`cluster
-    stop NODE`), fenced, or confirmed as off (`node fence NODE --confirm`). If other objects refer to the node, you need
-    --cascade. The command is safe to repeat.
+    Run it as root on another node. It stops the node, whose resources move away, and deletes it with its fencing
+    devices. Over ssh, it disables hashelld there, and takes the node out of hashelld.toml on the others, whose
+    resources keep running. A remaining pair with fencing gets two_node. If other objects refer to the node, you need
+    --cascade. After a failure, run it again. See hashell-nodes(7).
+
+    Without root or ssh, it changes only the configuration and the votes. The node must then be stopped (`cluster stop
+    NODE`). Even with --force, a lost node must be fenced, or confirmed as off (`node fence NODE --confirm`).
 
     For an arbiter, running or dead, this is the same as `cluster quorum set arbiter off`.
     """
-    if node in (session.status().quorum.arbiter, former_arbiter(session.status())):
+    from hashell.cluster.removing import Removal, take_restarts_back
+
+    try:
+        is_arbiter = node in (session.status().quorum.arbiter, former_arbiter(session.status()))
+    except Unreachable:
+        is_arbiter = False  # An interrupted removal may have left the daemon down.
+    if is_arbiter:
         return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
-    # It is one commit, and so writes no record. But it ends that of an unfinished addition or replacement of the node.
-    with repeatable(session), recorded(session, Procedure.REMOVE, again=f"cluster remove {node}", about=(node,)):
-        return _remove_node(session, node, cascade=cascade)
-
-
-def _remove_node(session: Session, node: NodeId, *, cascade: bool) -> Message:
-    from hashell.configuration.checks import attempt
-
-    view = next((one for one in session.status().nodes if one.node == node), None)
-    if view is not None and view.online:
-        raise Refused(f"{node} is online. Stop it first: cluster stop {node}")
-    cib = session.applied().cib
-    edits = attempt(lambda: delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
-    question = f"Remove {node} and its whole configuration?"
-    quorum = session.status().quorum
-    if not edits and view is None and node not in (*quorum.voters, *quorum.remotes):
-        text = (
-            f"{node} is not a member of the cluster. Nothing was changed. If hashelld.toml names it, remove it there."
-        )
-        return Message(text=text, data={"node": node, "changed": False, "votes": False, "voters": dict(quorum.voters)})
-    if node in quorum.remotes:
-        from hashell.cluster.remote_nodes import remove_remote_node
-
-        return remove_remote_node(session, node, edits, question)
-    session.intend(f"remove {node} from the configuration and from the voters", edits=edits, question=question)
-    said = carry_out(session, edits, f"Removed {node} from the configuration.")
-    quorum = _without(session, node)
-    is_out = node not in quorum.voters
-    told = [
-        f"{said.text} {'It no longer votes.' if is_out else 'Its vote is being taken out: see cluster quorum.'}",
-        "Remove it from hashelld.toml on the other nodes, too; they read the file when they start.",
-    ]
-    if (watchdog := session.status().watchdog) is not None and watchdog.mode == "sbd":
-        told.append(f"Its sbd resets it if it loses the disks. On {node}: cluster disable; systemctl stop sbd")
-    if is_out and not quorum.two_node and list(quorum.voters.values()) == [1, 1]:
-        told.append("Two votes are left, both needed. To let one node continue alone: cluster quorum set two_node on")
-    data = {**said.data, "node": node, "votes": not is_out, "voters": dict(quorum.voters)}
-    return Message(text="\n".join(told), data=data, warnings=said.warnings)
-
-
-def _without(session: Session, node: NodeId) -> QuorumStatus:
-    """The votes once this node has none any more; or as they are after a while."""
-
-    def judge(status: StatusIs) -> NotYet | None:
-        return NotYet() if node in status.quorum.voters else None
-
-    await_status(session, f"waiting until {node} has no vote", judge, SETTLE_S, EventClock(session.client))
-    return session.status().quorum
+    again = f"cluster remove {node}{' --cascade' if cascade else ''}"
+    with repeatable(session), recorded(session, Procedure.REMOVE, again=again, about=(node,)) as run:
+        take_restarts_back(session, run)
+        return Removal(session, node).carry_out(run, cascade=cascade)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
-from hashell.commands.cluster.nodes import cluster_remove
+from hashell.commands.cluster.nodes import RemovedRef, cluster_remove
 from hashell.errors import Refused
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
@@ -30,11 +30,13 @@ def node_server(session: Session, *nodes: NodeRef) -> Outcome:
 
 
 @command("node", "delete", destroys=True, examples=("node delete node3",))
-def node_delete(session: Session, node: NodeRef, *, cascade: Cascade = False) -> Outcome:
+def node_delete(session: Session, node: RemovedRef, *, cascade: Cascade = False) -> Outcome:
     """Remove a node from the cluster permanently.
 
-    The node must have left or be powered off. This is the same as `cluster remove`.
+    The node must have left or be powered off. Otherwise this is the same as `cluster remove`.
     """
+    if any(view.node == node and view.online for view in session.status().nodes):
+        raise Refused(f"{node} is online. Stop it first: cluster stop {node}")
     return cluster_remove(session, node, cascade=cascade)
 
 

@@ -143,3 +143,8 @@ def cib_upgrade(_job: Job) -> Reply:
 def node_remove(job: Job) -> Reply:
     """`cluster node remove NODE`."""
     return own("cluster", "remove", *_at_most(job, 1, 1), "--yes")
+
+
+def node_clear(job: Job) -> Reply:
+    """`cluster node clear NODE`, which does not stop a node that is online."""
+    return own("node", "delete", *_at_most(job, 1, 1), "--yes")

@@ -301,7 +301,7 @@ _CLUSTER: Final = (
      "cluster remove NAME; on Pacemaker: configure delete ID --cascade", "-f --wait"),
     ("node delete-guest|remove-guest", "NAME", "resources.remote_nodes:remove_guest",
      "resource meta ID delete remote-node", "-f --wait"),
-    ("node clear", "NODE", "on_cluster:node_remove", "cluster remove NODE"),
+    ("node clear", "NODE", "on_cluster:node_clear", "node delete NODE"),
     ("setup", "NAME NODE…", "", "cluster init NODE=ADDRESS NODE=ADDRESS --name NAME, then on the others: cluster join "
      "TOKEN"),
     ("auth", "", "", "cluster token, and on the new node: cluster join TOKEN"),

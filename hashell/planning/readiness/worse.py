@@ -31,6 +31,8 @@ def worse(before: ClusterView, idle: Situation, status: StatusIs, has_time: Call
     after = idle.view
     if not before.has_quorum or awaiting_confirmation(after.cib, status):
         return ()
+    if any(after.cib.node(one.id) is None for one in before.cib.nodes):
+        return ()  # The votes change with the nodes, and `status` has the old ones.
     new = Cluster(after, status, is_quick=True, idle=idle)
     if not new.running.services or not new.voters.has_quorum(new.voters.present):
         return ()
