@@ -7,6 +7,7 @@ have its address. Where this shell cannot work on the machines, it changes only 
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable, Iterator
 from contextlib import nullcontext, suppress
 from typing import Final
 
@@ -19,8 +20,9 @@ from hashell.cluster.fitness import Snapshot
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording
 from hashell.cluster.reconfigure.checks import members_of, unsettled
+from hashell.cluster.reconfigure.nodes import Nodes, text_in
 from hashell.cluster.reconfigure.plan import NothingToUndo, ReconfigureRequest
-from hashell.cluster.reconfigure.run import is_unfinished, reconfigure
+from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.service import PLAIN
 from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.waiting import await_status
@@ -49,10 +51,13 @@ MOVE_S: Final = 600.0
 """For the node's resources to start elsewhere. The other daemons can only restart after that."""
 
 
-def take_restarts_back(session: Session, run: Recording) -> None:
+def take_restarts_back(session: Session, node: NodeId) -> None:
     """A run that was killed while it changed the files may have left all daemons down."""
-    is_own = run.earlier is not None or not session.client.daemon_pid()
-    if is_own and not session.options.dry_run and not _why_no_rights(session) and is_unfinished(session):
+    if session.options.dry_run or _why_no_rights(session):
+        return
+    record = Nodes(machines_of(session).runner()).survey_here().record
+    files = {} if record is None else record.old
+    if node not in files and any(node in config_files.names_in(text_in(old, name)) for name, old in files.items()):
         with suppress(NothingToUndo):
             reconfigure(session, ReconfigureRequest(goes_back=True), FORM_S)
         session.forget()
@@ -116,6 +121,7 @@ class Removal:
             stops=(node,) if self._is_online else (),
             events=leaving(self._status, (node,)) if self._is_online else (),
             question=f"{stop}Remove {node} and its whole configuration?",
+            warnings=tuple(self._left_out()),
         )
         with run.first_turn(node) if is_named or self._way else nullcontext():
             if self._is_online:
@@ -214,30 +220,29 @@ class Removal:
             self._why_files_stay = str(refusal).rstrip(".")
             return ()
 
-    def _rest(self) -> list[str]:
-        """What is left to the user."""
-        node, status = self._node, self._session.status()
-        told = []
+    def _left_out(self) -> Iterator[str]:
+        node, watchdog = self._node, self._status.watchdog
         if self._why_files_stay:
-            told.append(
-                f"{CONFIG_NAME} on the other nodes was not changed: {self._why_files_stay}.\n"
+            yield (
+                f"{CONFIG_NAME} on the other nodes stays as it is: {self._why_files_stay}.\n"
                 f"  Run this command again when that is possible, or delete {node} from the files by hand."
             )
         if self._why_stays:
-            stop_sbd = "; systemctl stop sbd" if status.watchdog and status.watchdog.mode == "sbd" else ""
-            told.append(
-                f"The machine of {node} was not changed: {self._why_stays}.\n"
+            stop_sbd = "; systemctl stop sbd" if watchdog and watchdog.mode == "sbd" else ""
+            yield (
+                f"The machine of {node} stays as it is: {self._why_stays}.\n"
                 f"  If it is used again, repeat this command, or run there: hashell cluster disable{stop_sbd}"
             )
-        told.append(
-            f"{node} still holds the cluster's key, and a boot there starts none of the cluster's services.\n"
-            "  A purge of hashell there ends both, so first take the shared disks away from it."
-        )
-        if not status.quorum.two_node and list(status.quorum.voters.values()) == [1, 1]:
-            told.append("Two votes are left. To let one node fence the other and go on: cluster quorum set two_node on")
-        return told
 
-    def _answer(self, said: Message, rest: list[str]) -> Message:
+    def _rest(self) -> Iterator[str]:
+        yield from self._left_out()
+        yield f"{self._node} still holds the cluster's key, and hashell keeps its boot from starting the services."
+        yield "  Take the shared disks away from it, and then purge hashell there."
+        quorum = self._session.status().quorum
+        if not quorum.two_node and list(quorum.voters.values()) == [1, 1]:
+            yield "Two votes are left. To let one node fence the other and go on: cluster quorum set two_node on"
+
+    def _answer(self, said: Message, rest: Iterable[str]) -> Message:
         voters = dict(self._session.status().quorum.voters)
         vote = "Its vote is being taken out: see cluster quorum." if self._node in voters else "It no longer votes."
         data = {**said.data, "node": self._node, "votes": self._node in voters, "voters": voters}

@@ -262,7 +262,8 @@ def _fencing_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     if not any(is_device(cib, resource) for resource in cib.resources):
         return []  # The rules of the fencer need not be loaded.
     try:
-        status = session.status()
+        status, deleted = session.status(), {one.id for one in session.applied().cib.nodes if not cib.node(one.id)}
+        status = msgspec.structs.replace(status, nodes=tuple(one for one in status.nodes if one.node not in deleted))
     except Unreachable:  # A draft can be checked while the cluster is away.
         status = None
     agents = {one.agent for one in configured_devices(cib) if one.agent.type.startswith("fence_")}

@@ -1,20 +1,23 @@
 """Nodes leave for good, and come back under other names: REMOVE A NODE and RENAME A NODE in hashell-nodes(7).
 
-The tests are steps, in this order.
+The tests with `site` are steps, in this order.
 """
 
 from __future__ import annotations
 
 import signal
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
+from tests.labs.loopback import ROOT
 from tests.labs.stacks.stack import LIMIT_S
 from tests.labs.waiting import wait_until
-from tests.procedures.clusters import Cluster, found
+from tests.procedures.clusters import EXTRA, Cluster, found
 from tests.procedures.procedures import NEW, TOML
-from tests.procedures.site import HERE, NEEDS, Site
+from tests.procedures.site import DISKS, HERE, NEEDS, Site
+from tests.stacks.sbd.lab import loop_devices
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*NEEDS)]
@@ -32,7 +35,9 @@ UNIT = "primitive unit systemd:app.service meta target-role=Stopped\n"
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     with Site(tmp_path_factory.mktemp("removal"), ("node1", "node2", NEW), []) as made:
         for name in made.names:
-            made[name].write("/etc/systemd/system/app.service", "[Service]\nExecStart=/bin/sleep 86400\n")
+            made[name].write(
+                "/etc/systemd/system/app.service", "[Service]\nRestart=always\nExecStart=/bin/sleep 86400\n"
+            )
         found(made, Cluster.TICKET)
         add(made, NEW)
         made.configure(FENCING + UNIT, HERE)
@@ -58,6 +63,28 @@ def assert_gone(site: Site, name: str) -> None:
 
 def await_check(site: Site) -> None:
     wait_until(lambda: site.give("check").code == 0, LIMIT_S / 4, "check is OK", 2)
+
+
+@pytest.mark.parametrize("cluster", [Cluster.SBD, Cluster.ARBITER, Cluster.DISK, Cluster.REMOTE])
+def test_a_node_leaves_each_kind_of_cluster(cluster: Cluster, tmp_path: Path) -> None:
+    leaving = EXTRA if cluster is Cluster.REMOTE else NEW
+    names = tuple(dict.fromkeys((*cluster.hosts, leaving)))
+    with loop_devices(tmp_path, len(DISKS)) as devices, Site(tmp_path, names, devices) as site:
+        found(site, cluster)
+        if leaving == NEW:
+            add(site, NEW)
+        if cluster is Cluster.DISK:
+            preview = site.give("cluster", "remove", "node2", "--cascade", "--dry-run")
+            assert "first use cluster quorum set disk off" in preview.err
+        with site.undisturbed():
+            site.give("cluster", "remove", leaving).ok()
+            site.members.remove(leaving)
+        assert_gone(site, leaving)
+        await_check(site)
+        assert site.status(HERE).quorum.two_node == (cluster in (Cluster.SBD, Cluster.REMOTE))
+        assert site.sh(leaving, "systemctl is-active hashelld sbd || :").split() == ["inactive", "inactive"]
+        if site.arbiter:
+            assert leaving not in site.sh(site.arbiter, "cat /etc/hashell/*.toml")
 
 
 def test_a_preview_and_a_refusal_change_nothing(site: Site) -> None:
@@ -101,7 +128,8 @@ def test_a_dead_node_is_removed_and_does_no_harm_when_it_boots(site: Site) -> No
     site.cut_power(NEW)
     site.members.remove(NEW)
     wait_until(lambda: NEW in site.fenced, LIMIT_S, "the node is fenced", 1)
-    site.await_whole()
+    site.await_idle(*site.members)
+    site.give("acknowledge").ok()
     with site.undisturbed():
         assert "ssh does not reach it" in site.give("cluster", "remove", NEW).ok().out
         if not site[NEW].pid:
@@ -114,7 +142,6 @@ def test_a_dead_node_is_removed_and_does_no_harm_when_it_boots(site: Site) -> No
 
 
 def test_a_node_of_a_pair_gets_another_name(site: Site) -> None:
-    site.move_service("node2")
     site.give("cluster", "remove", "node2", "--cascade").ok()
     site.members.remove("node2")
     assert_gone(site, "node2")
@@ -126,3 +153,13 @@ def test_a_node_of_a_pair_gets_another_name(site: Site) -> None:
         status = site.status(name)
         assert (status.quorum.voters, status.quorum.two_node, status.notices) == ({"node1": 1, "berlin": 1}, True, ())
     site.assert_unharmed()
+
+
+def test_a_purge_in_maintenance_gives_a_running_unit_back_to_systemd(site: Site) -> None:
+    site.give("configure", "location", "unit-here", "unit", "inf:", HERE).ok()
+    site.give("--wait", "resource", "start", "unit").ok()
+    site.give("maintenance", "on").ok()
+    restart = "systemctl show --value -p Restart app; systemctl is-active app"
+    assert site.sh(HERE, restart) == "no\nactive"
+    site.sh(HERE, f"systemctl stop hashelld; sh {ROOT}/hashell/packaging/debian/postrm purge")
+    assert site.sh(HERE, restart) == "always\nactive"

@@ -192,11 +192,11 @@ def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = Fal
 
     try:
         is_arbiter = node in (session.status().quorum.arbiter, former_arbiter(session.status()))
-    except Unreachable:
-        is_arbiter = False  # An interrupted removal may have left the daemon down.
+    except Unreachable:  # An interrupted removal may have left the daemon down.
+        is_arbiter = (named := named_lately(node)) is not None and named.is_arbiter
     if is_arbiter:
         return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
     again = f"cluster remove {node}{' --cascade' if cascade else ''}"
     with repeatable(session), recorded(session, Procedure.REMOVE, again=again, about=(node,)) as run:
-        take_restarts_back(session, run)
+        take_restarts_back(session, node)
         return Removal(session, node).carry_out(run, cascade=cascade)

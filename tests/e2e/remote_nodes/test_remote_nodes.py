@@ -152,18 +152,17 @@ def test_it_has_a_turn_in_a_rolling_run_and_is_in_a_backup(lab: PairLab):
 
 
 def test_it_is_removed_and_added_again(lab: PairLab):
-    assert f"{FAR} is online" in lab.shell("node1", "--yes", "cluster", "remove", FAR).err
+    assert f"{FAR} is online" in lab.shell("node1", "--yes", "node", "delete", FAR).err
     with Witness(lab) as witness:
         removed = lab.shell("node1", "pcs", "cluster", "node", "remove-remote", FAR).ok()
         lab.await_idle(*PAIR)
         quorum = status_of(lab, "node2").quorum
         assert (quorum.remotes, quorum.two_node) == ((), True)
         assert "still holds the cluster's key" in removed.out
-        files = lab.run("node2", "cat", DEFAULT_PATH).out
+        assert FAR not in lab.run("node2", "cat", DEFAULT_PATH).out
         lab.shell("node1", "resource", "param", "power", "set", "pcmk_host_list", " ".join(PAIR)).ok()
         added = add(lab)
         assert (added["changed"], added["unfenced"]) == (True, [FAR])
         lab.configure("primitive power stonith:fence_dummy\n")
         await_whole(lab)
     assert max(map(len, witness.places)) == 1
-    assert lab.run("node2", "cat", DEFAULT_PATH).out == files
