@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from typing import Final
 
 from msgspec.structs import replace
@@ -14,18 +13,19 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.model.administration import Topology
 from hashelld.model.ids import NodeId
+from hashelld.model.pattern import pattern
 from hashelld.model.resource import Primitive, with_value
 from hashelld.takeover.devices import configured_devices, owners_of
 from hashelld.takeover.hosts import Caller, named_hosts
 
 
-_IN_LIST: Final = r"(?i)(?<![^\s,;]){}(?![^\s,;])[\s,;]*"
-_IN_MAP: Final = r"(?i)(?<![^\s;]){}[:=](\\.|[^\s;\\])*[\s;]*"
+_IN_LIST: Final = pattern(r"([^\s,;]+)[\s,;]*")
+_IN_MAP: Final = pattern(r"([^\s;:=]+)(?:\\.|[^\s;\\])*[\s;]*")
 _ENTRIES: Final = {
     **dict.fromkeys(("pcmk_host_list", "hostlist"), _IN_LIST),
     **dict.fromkeys(("pcmk_host_map", "pcmk_delay_base"), _IN_MAP),
 }
-"""The parameters of devices that name nodes, each with the pattern of one node's entry."""
+"""The parameters of devices that name nodes, each with the pattern of an entry. Its group is the node."""
 
 
 def delete_node(cib: Cib, node: NodeId, *, cascade: bool) -> tuple[Edit, ...]:
@@ -51,7 +51,8 @@ def delete_node(cib: Cib, node: NodeId, *, cascade: bool) -> tuple[Edit, ...]:
 
 def _without_entries(device: Primitive, parameters: dict[str, str], node: str) -> Primitive:
     for name, entry in _ENTRIES.items():
-        left, count = re.subn(entry.format(re.escape(node)), "", parameters.get(name, ""))
-        if count:
+        value = parameters.get(name, "")
+        left = entry.sub(lambda found: "" if found[1].lower() == node.lower() else found[0], value)
+        if left != value:
             device = replace(device, params=with_value(device.params, name, left.strip(" ,;") or None))
     return device

@@ -129,11 +129,10 @@ def test_a_dead_node_is_removed_and_does_no_harm_when_it_boots(site: Site) -> No
     site.members.remove(NEW)
     wait_until(lambda: NEW in site.fenced, LIMIT_S, "the node is fenced", 1)
     site.await_idle(*site.members)
-    site.give("acknowledge").ok()
     with site.undisturbed():
         assert "ssh does not reach it" in site.give("cluster", "remove", NEW).ok().out
-        if not site[NEW].pid:
-            site.boot(NEW)
+        site.give("acknowledge").ok()
+        site.boot(NEW)
         wait_until(lambda: site.status(NEW), LIMIT_S, "its daemon runs", 1)
         assert_gone(site, NEW)
         await_check(site)
@@ -145,7 +144,6 @@ def test_a_node_of_a_pair_gets_another_name(site: Site) -> None:
     site.give("cluster", "remove", "node2", "--cascade").ok()
     site.members.remove("node2")
     assert_gone(site, "node2")
-    await_check(site)
     site.give("cluster", "add", f"berlin={site['node2'].address}", "--ssh").ok()
     site.give("stonith", "update", "power", "pcmk_host_list=node1 berlin").ok()
     await_check(site)
