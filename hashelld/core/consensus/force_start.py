@@ -119,7 +119,7 @@ class ForcedStart:
         votes = {name: known.get(name, 1) for name in sorted(wish.voters)}
         if not sum(votes.values()):  # An electorate without any vote could never have a quorum.
             votes[state.node] = 1
-        absent = self._absent()
+        absent = [name for name in self._absent() if not state.off_nodes.is_off(name)]
         by = f"admin {wish.author.user}, force-start"
         reason = f"force-start, declared off: {', '.join(self._told(name) for name in absent) or 'nobody'}"
         change = ElectorateChange(
@@ -143,10 +143,9 @@ class ForcedStart:
         return frozenset({state.node, *(name for name in heard if not state.is_forgetful(name))})
 
     def _absent(self) -> list[NodeId]:
-        """Which nodes are declared off: all others that may run something and are not known to be off."""
+        """The other nodes that may run something and are not connected. One that was off may have started since."""
         state = self._state
-        names = {*state.members, *state.electorate.votes} - {state.node, *state.membership.heard}
-        return sorted(name for name in names if not state.off_nodes.is_off(name))
+        return sorted({*state.members, *state.electorate.votes} - {state.node, *state.membership.heard})
 
     def _refusal(self, voters: frozenset[NodeId], dc: NodeId | None) -> Refused | None:
         state = self._state

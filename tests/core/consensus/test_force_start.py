@@ -128,6 +128,11 @@ def test_a_question_warns_of_a_damaged_store(stored: dict[str, Any], warns: bool
     assert ("store was damaged" in Rig(heard="", stored=stored).question()[1]) is warns
 
 
+def test_a_question_also_names_a_node_that_was_off_for_it_may_have_started_since() -> None:
+    rig = Rig("abc", heard="", log=[Departure(C, FIRST)])
+    assert [line.partition(" (")[0] for line in rig.question()[1:]] == ["Taken to be off: b", "Taken to be off: c"]
+
+
 def test_a_question_warns_of_newer_changes_on_a_node_without_a_vote() -> None:
     rig = Rig("abc")
     rig.hear(B, is_voter=False)
