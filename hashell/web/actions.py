@@ -16,21 +16,17 @@ import msgspec
 from hashell.client.port import Client
 from hashell.configuration.checks import check_preview
 from hashell.configuration.gate import dry_run
-from hashell.configuration.gate.fencing import fencing_warning
 from hashell.configuration.gate.gate import Gate
-from hashell.errors import HashellError, Refused, Usage
+from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.registry import LEVELS
 from hashell.grammar.scope import AgentSource
 from hashell.language.parse import KEYWORDS
 from hashell.outcomes import Message, Outcome, Planned
-from hashell.planning import whatif
-from hashell.planning.forecast import preview as planning
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.implied import implied_goals
 from hashell.planning.obstacles.words import in_message
 from hashell.run import run_line
-from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashell.session.marking import keeps_commands
 from hashell.session.session import Session
@@ -41,7 +37,8 @@ from hashell.web.user_session import session_for
 from hashell.web.values import Question, Result
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.model.ids import Version
+from hashelld.cib.edit import Delete, Put
+from hashelld.model.wording import listed
 from hashelld.wire import client as wire
 
 
@@ -103,24 +100,31 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
 
     session = session_for(ReadOnlyClient(client), agents, agree)
     if len(lines) != 1:
-        original, cib, warnings = _collected(client, lines, agents)
-        return _of_commit(session, command, original.version, cib, warnings)
+        return _of_several(session, command, *_collected(client, lines, agents))
     call = _admit(session, lines[0])
-    # A failback or an undo makes several commits, so the first one does not show what it does.
-    # The commit of a recipe does not show which preconditions were not checked.
+    applied, word, notes = session.applied(), "", ()
+    # A dry run asks nothing, so the command first runs up to its first change. These tell all in their preview.
     has_own_preview = call.command.path in (_RECIPE, "undo") or "failback" in (call.command.name, *call.options)
-    is_rehearsed = has_own_preview and "dry_run" not in call.options
-    session.options.dry_run = is_rehearsed
-    try:
-        outcome = run_line(session, lines[0]).outcome
-    except Stopped as stopped:
-        return _foretold(session, command, stopped.request, tuple(questions))
-    if isinstance(outcome, Planned) and is_rehearsed:
-        version = str(session.applied().version)
-        return Question(command=command, changes=outcome, warnings=outcome.warnings, version=version)
-    if isinstance(outcome, Planned):
-        return Question(command=command, changes=outcome, refusal="With --dry-run nothing is changed.")
-    return Question(command=command, refusal=_text(outcome) or "This changes nothing.")
+    if "dry_run" in call.options or not has_own_preview:
+        try:
+            outcome = run_line(session, lines[0]).outcome
+        except Stopped as stopped:
+            word, notes = word_to_type(stopped.request, session.status().node), _cascade(call, stopped.request)
+        else:
+            return _without_change(command, outcome)
+    session.options.dry_run = True
+    planned = run_line(session, lines[0]).outcome
+    if not isinstance(planned, Planned):
+        return _without_change(command, planned)
+    warnings = (one for one in planned.warnings if not any(one in question for question in questions))
+    return Question(
+        command=command,
+        changes=planned,
+        questions=tuple(questions),
+        warnings=tuple(dict.fromkeys((*questions, *notes, *warnings))),
+        type_to_confirm=word,
+        version=str(applied.version),
+    )
 
 
 def run(
@@ -154,7 +158,7 @@ def run(
         outcome = _run_one(session, lines[0]) if len(lines) == 1 else _run_all(session, lines, agents)
     except HashellError as error:
         code = "" if messenger.refused is None else messenger.refused.code
-        failed = Result(command=command, is_done=False, text=str(error))
+        failed = Result(command=command, is_done=False, is_unknown=isinstance(error, TimedOut), text=str(error))
         return Ran(result=failed, error=error, code=code, version=_newest(messenger))
     undo = _undo_line(messenger, lines, is_asked=confirmed is not None)
     is_done = not isinstance(outcome, Planned)
@@ -234,38 +238,30 @@ def _collected(
     return notepad.original, notepad.cib, tuple(warnings)
 
 
-def _foretold(session: Session, command: str, change: wire.Request, warnings: tuple[str, ...]) -> Question:
-    """The question about the first change of a command."""
-    goals = session.running.goals
+def _without_change(command: str, outcome: Outcome | None) -> Question:
+    if isinstance(outcome, Planned):
+        return Question(command=command, changes=outcome, refusal="With --dry-run nothing is changed.")
+    return Question(command=command, refusal=_text(outcome) or "This changes nothing.")
+
+
+def _cascade(call: Call, change: wire.Request) -> tuple[str, ...]:
+    """What a deletion does to objects that it does not name."""
+    if call.command.name not in ("delete", "ungroup") or not isinstance(change, wire.MakeCommit):
+        return ()
+    deleted = [one.id for one in change.edits if isinstance(one, Delete) and one.id not in call.arguments]
+    changed = [one.object.id for one in change.edits if isinstance(one, Put)]
+    parts = [f"{verb} {listed(names)}" for verb, names in (("deletes", deleted), ("changes", changed)) if names]
+    return (f"This also {', and '.join(parts)}.",) if parts else ()
+
+
+def _of_several(session: Session, command: str, original: wire.CibIs, after: Cib, notes: tuple[str, ...]) -> Question:
     session.begin(command)
-    session.running.goals = goals
-    applied = session.applied()
-    if isinstance(change, wire.MakeCommit):
-        session.options.force = change.force
-        return _of_commit(session, command, applied.version, edited(applied.cib, change.edits), warnings)
-    planned = None
-    if isinstance(change, wire.FenceNode):
-        planned = planning.foresee(whatif.node_failed(session.view(), change.node), "", session.status())
-    return Question(
-        command=command,
-        changes=planned,
-        warnings=warnings,
-        type_to_confirm=word_to_type(change, session.status().node),
-        version=str(applied.version),
-    )
-
-
-def _of_commit(
-    session: Session, command: str, version: Version, after: Cib, warnings: tuple[str, ...] = ()
-) -> Question:
-    found = check_preview(session, session.applied().cib, after).settle(is_forced=session.options.force)
-    edits = difference(session.applied().cib, after)
-    session.running.goals = session.running.goals or implied_goals(session.applied().cib, edits)
+    found = check_preview(session, original.cib, after).settle(is_forced=session.options.force)
+    edits = difference(original.cib, after)
+    session.running.goals = implied_goals(original.cib, edits)
     planned = dry_run.preview(session, Intent(edits=edits))
-    if (fencing := fencing_warning(session, Intent(edits=edits))) and not any(fencing in one for one in warnings):
-        warnings = (fencing, *warnings)
-    warnings = tuple(dict.fromkeys((*warnings, *found, *map(str, planned.obstacles))))
-    return Question(command=command, changes=planned, warnings=warnings, version=str(version))
+    warnings = tuple(dict.fromkeys((*notes, *found, *planned.warnings)))
+    return Question(command=command, changes=planned, warnings=warnings, version=str(original.version))
 
 
 def _text(outcome: Outcome | None) -> str:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from hashlib import sha256
+
 import msgspec
 
 from hashell.outcomes import Planned
+from hashell.planning.forecast.harms import harms
 
 
 class Viewer(msgspec.Struct, frozen=True, kw_only=True):
@@ -35,7 +38,9 @@ class Question(msgspec.Struct, frozen=True, kw_only=True):
     command: str
     """The line of the shell's language that is run, as a user can type it."""
     changes: Planned | None = None
-    """What the cluster would do, as with --dry-run; None if the command does not change the configuration."""
+    """What the cluster would do, as with --dry-run; None if the command is refused."""
+    questions: tuple[str, ...] = ()
+    """What the command itself asks. The warnings tell it, too."""
     warnings: tuple[str, ...] = ()
     refusal: str = ""
     """Why the command cannot run; then there is nothing to confirm."""
@@ -47,6 +52,18 @@ class Question(msgspec.Struct, frozen=True, kw_only=True):
     """What the user must type to confirm a dangerous command: the name of a node. Empty: a click is enough."""
     version: str = ""
     """The version of the configuration that the preview is based on; the form sends it back."""
+    verb: str = ""
+    """The text of the button that was pressed, if the command does not tell it."""
+    is_repeated: bool = False
+    """The user has agreed before, to less."""
+
+    @property
+    def stakes(self) -> frozenset[str]:
+        """A short digest for each thing to which a yes agrees. The form sends them back."""
+        found = {line for question in self.questions for line in question.splitlines()}
+        if self.changes is not None:
+            found |= harms(self.changes) if self.changes.has_plan else {"an unknown effect"}
+        return frozenset(sha256(one.encode()).hexdigest()[:12] for one in found)
 
 
 class Result(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,6 +71,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
 
     command: str
     is_done: bool
+    is_unknown: bool = False
+    """The cluster has not answered in time, and may carry it out all the same."""
     text: str
     undo: str = ""
     """The command that takes it back; empty if there is none."""

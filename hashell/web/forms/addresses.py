@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch
 from hashell.session.session import Session
@@ -48,6 +50,7 @@ def filled(session: Session, address: Sequence[str], answers: Mapping[str, str])
             change = _NEW[kind](form, session)
         case ["add", kind, name] if kind in CONSTRAINTS:
             change = CONSTRAINTS[kind](form, session, None, resource_of(session.cib(), name).id)
+            change = replace(change, resource=name)
         case ["settings", kind]:
             change = levels_form(form, session) if kind == LEVELS else properties_form(form, session, kind)
         case ["edit", name]:

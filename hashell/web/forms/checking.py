@@ -65,7 +65,9 @@ def _key_of(form: Form, word: str, found: Diagnostic) -> str:
         fields = [field for field in fields if field.key.startswith(rows[found.operation])]
     name, equals, value = word.partition("=")
     fitting = [field for field in fields if form.values[field] == (value if equals else name.partition(":")[0])]
-    # A diagnostic may point at a value that several fields have. Its message then names the right one.
-    named = [field for field in fitting if field.label in found.message.replace("=", " ").split()]
+    # A diagnostic may point at a value that several fields have, or at a part of one. Its message names the field.
+    holding = (field for field in fields if found.word and found.word.lower() in form.values[field].lower())
+    words = found.message.replace("=", " ").split()
+    named = [field for field in fitting if field.label in words] or [one for one in holding if one.label in words]
     fitting = named or [field for field in fitting if field.label == name] or fitting
     return fitting[0].key if len(fitting) == 1 else ""

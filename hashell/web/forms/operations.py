@@ -24,7 +24,8 @@ from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 
 
 ROW: Final = "operation"
-_COLUMNS: Final = tuple(one for one in OPERATION_ATTRIBUTES if one.name in ("interval", "timeout", "on-fail", "role"))
+_ASKED: Final = ("interval", "timeout", "on-fail", "role", "enabled")
+_COLUMNS: Final = tuple(one for one in OPERATION_ATTRIBUTES if one.name in _ASKED)
 _ONCE: Final = ("start", "stop", "promote", "demote", "migrate_to", "migrate_from")
 
 
@@ -32,7 +33,9 @@ def ask_operations(
     form: Form, session: Session, metadata: Metadata | None, operations: tuple[Operation, ...]
 ) -> tuple[Operation, ...]:
     """The operations. What a row has no column for stays as it is."""
-    help_ = "A monitor checks the resource once in each interval. An operation fails if it exceeds its timeout."
+    help_ = (
+        "A monitor checks the resource in each interval, unless enabled is false. An operation fails at its timeout."
+    )
     names = words(*(one.text for one in values.operations(metadata)), "monitor", "start", "stop")
     sets = AttributeSets(session.cib())
     defaults = sets.merge(one for one in sets.cluster_wide(OP_DEFAULTS) if not one.rules)

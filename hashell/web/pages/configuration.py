@@ -8,6 +8,7 @@ from hashell.configuration.changes import CONFIGURE
 from hashell.grammar.classify import classify
 from hashell.language.format import statements
 from hashell.session.session import Session
+from hashell.web.forms.submission import stamp_of
 from hashell.web.pages.editing import edit_link
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, anchor, search_form, view_of
@@ -80,7 +81,8 @@ def _count(shown: int, total: int, wanted: str) -> str:
 
 def _ways_to_edit(viewer: Viewer, found: Object) -> Html | None:
     """The form of an object, and a button that puts its statement into the field for changes."""
-    as_text = tag("button", "As text", type="button", data_edit=True, aria_label=f"Edit {found.id} as text")
+    taken = f"{stamp_of(found)} {found.id}"
+    as_text = tag("button", "As text", type="button", data_edit=taken, aria_label=f"Edit {found.id} as text")
     return tag("p", edit_link(viewer, found), as_text, class_="buttons") if viewer.may_act else None
 
 

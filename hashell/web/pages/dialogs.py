@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from hashell.web.pages.buttons import button, in_shell, label_of, undo_label
 from hashell.web.pages.form import EDITOR
 from hashell.web.pages.markup import Html, joined, path, tag
@@ -10,12 +12,15 @@ from hashell.web.values import Question, Result, Viewer
 from hashelld.model.secrecy.texts import masked_command
 
 
+_AGAIN: Final = "Nothing was done: the cluster has changed since the preview."
+
+
 def question(asked: Question, viewer: Viewer, form_verb: str = "") -> str:
     """What would happen, the same as a command of the shell, and the verb again to agree.
 
     With `form_verb`, the question comes from a form, and its button sends that form again.
     """
-    verb = form_verb or label_of(_shown(asked.command))
+    verb = form_verb or asked.verb or label_of(_shown(asked.command))
     title = tag("h2", f"{verb}?", id="question-title")
     line = in_shell(_shown(asked.command))
     command = tag(
@@ -36,19 +41,18 @@ def question(asked: Question, viewer: Viewer, form_verb: str = "") -> str:
         )
         return str(joined(title, why, way, command if asked.is_for_shell else None, close))
     warnings = [tag("p", text, class_="warning") for text in asked.warnings]
-    plan = (
-        plan_of(asked.changes, is_open=asked.command.startswith(("configure", "script")))
-        if asked.changes is not None
-        else None
-    )
+    again = tag("p", _AGAIN, class_="error", role="alert") if asked.is_repeated else None
+    is_open = asked.command.startswith(("configure", "script", "undo"))
+    plan = plan_of(asked.changes, is_open=is_open, has_deeds=not asked.type_to_confirm) if asked.changes else None
     agree = _send_form(asked, verb) if form_verb else _agree(asked, viewer, verb)
-    return str(joined(title, warnings, plan, command, agree))
+    return str(joined(title, again, warnings, plan, command, agree))
 
 
 def _send_form(asked: Question, verb: str) -> Html:
     run = path("form", "run")
     agree = tag("button", verb, class_="main", form=EDITOR, formaction=run, name="version", value=asked.version)
-    return tag("p", agree, _cancel(is_first=True), class_="buttons")
+    stakes = tag("input", type="hidden", form=EDITOR, name="stakes", value=" ".join(asked.stakes))
+    return tag("p", agree, _cancel(is_first=True), stakes, class_="buttons")
 
 
 def _shown(command: str) -> str:
@@ -58,6 +62,7 @@ def _shown(command: str) -> str:
 
 def _agree(asked: Question, viewer: Viewer, verb: str) -> Html:
     fields = {"command": asked.command, "version": asked.version, "_xsrf": viewer.token}
+    fields |= {"stakes": " ".join(asked.stakes), "verb": asked.verb}
     word = asked.type_to_confirm
     confirm = None
     if word:
@@ -95,7 +100,7 @@ def _cancel(*, is_first: bool) -> Html:
 
 def result(done: Result, viewer: Viewer, form_verb: str = "", then: str = "") -> str:
     """What became of a command. It stays until the next one. After a success, the page `then` is opened."""
-    words = "Done" if done.is_done else "Not done"
+    words = "Done" if done.is_done else "Outcome unknown" if done.is_unknown else "Not done"
     undo = button(viewer, done.undo, undo_label(_shown(done.command), form_verb)) if done.undo else None
     line = tag("code", in_shell(_shown(done.command)), class_="command") if done.command else None
     return str(

@@ -25,7 +25,7 @@ ONLY_READING: Final = "You have read-only access."
 def form_page(first: str, session: Session, viewer: Viewer, _query: Query, *rest: str) -> Page:
     """The page of the form whose address has these parts."""
     form, _change = filled(session, (first, *rest), {})
-    hidden = {ADDRESS: path(first, *rest), STAMP: stamp_of(form)}
+    hidden = {ADDRESS: path(first, *rest), STAMP: stamp_of(form.edited)}
     editor = tag(
         "form",
         [tag("input", type="hidden", name=name, value=value) for name, value in hidden.items()],

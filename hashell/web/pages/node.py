@@ -18,6 +18,9 @@ from hashell.web.pages.problems import problem_list
 from hashell.web.pages.record import past_of
 from hashell.web.pages.resource import operation_table
 from hashell.web.values import Page, Viewer
+from hashelld.cib.document import Cib
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import pairs_of
 from hashelld.model.secrecy.texts import masked_value
 
 
@@ -31,13 +34,14 @@ def node_page(session: Session, viewer: Viewer, _query: Query, name: str) -> Pag
     node = next((one for one in shown.nodes if one.node == name), None)
     if node is None:
         raise NoSuch(f"There is no node '{name}' in this cluster.")
+    cib = session.applied().cib
     pieces = {
         "view": view_of(shown.status),
         "state": joined(
-            tag("p", node_state(node), class_="lead"), _problems(shown, name, viewer), _deeds(viewer, node)
+            tag("p", node_state(node), class_="lead"), _problems(shown, name, viewer), _deeds(viewer, node, cib)
         ),
         "resources": section("What it runs", _resources(shown, node)),
-        "text": section("Configuration", text_of(session.applied().cib, name)),
+        "text": section("Configuration", text_of(cib, name)),
         "attributes": _attributes(shown, name),
         "operations": section("Operations", operation_table(one for one in shown.operations if one.node == name)),
         "past": past_of(session, "history node", name),
@@ -50,17 +54,20 @@ def _problems(shown: StatusReport, name: str, viewer: Viewer) -> Html | None:
     return problem_list(found, viewer)
 
 
-def _deeds(viewer: Viewer, node: NodeLine) -> Html | None:
+def _deeds(viewer: Viewer, node: NodeLine, cib: Cib) -> Html | None:
     name = node.node
     if node.state.startswith("arbiter"):
         return None
     if node.state == "UNCLEAN":
         return buttons(viewer, f"node fence {name}", f"node fence {name} --confirm")
+    # The state is one word: it does not tell of the standby of a node that is off, or in maintenance.
+    pairs = (pair for one in cib.nodes if one.id == name for pair in pairs_of(one.attributes))
+    states = {node.state, *(pair.name for pair in pairs if parse_boolean(pair.value or ""))}
     return buttons(
         viewer,
-        f"node online {name}" if node.state == "standby" else f"node standby {name}",
+        f"node online {name}" if "standby" in states else f"node standby {name}",
         f"node online {name} --failback" if node.state == "standby" else "",
-        f"node ready {name}" if node.state == "maintenance" else f"node maintenance {name}",
+        f"node ready {name}" if "maintenance" in states else f"node maintenance {name}",
         f"node fence {name}",
     )
 

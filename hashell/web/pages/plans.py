@@ -9,8 +9,9 @@ from hashell.web.pages.markup import Html, Inside, joined, tag
 from hashell.web.pages.parts import grid
 
 
-def plan_of(planned: Planned, *, is_open: bool = False) -> Html:
-    """The changes of resources and nodes, what cannot be done, and the difference; that may be folded."""
+def plan_of(planned: Planned, *, is_open: bool, has_deeds: bool) -> Html:
+    """What hashell does, the changes of resources and nodes, what cannot be done, and the difference, maybe folded."""
+    deeds = [tag("p", f"This would {deed}.") for deed in planned.deeds if has_deeds]
     rows = [_row(change) for change in planned.changes]
     more = beside(planned)
     if rows:
@@ -21,7 +22,7 @@ def plan_of(planned: Planned, *, is_open: bool = False) -> Html:
         )
     else:
         told = tag("p", f"The cluster would do nothing{more}.")
-    return joined(told, _cannot(planned), _difference(planned, is_open=is_open))
+    return joined(deeds, told if planned.has_plan else None, _cannot(planned), _difference(planned, is_open=is_open))
 
 
 def _row(change: Change) -> tuple[Inside, ...]:

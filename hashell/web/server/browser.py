@@ -73,10 +73,10 @@ class Live(Guarded):
 
 
 async def deliver(handler: Guarded, queue: EventQueue) -> None:
-    """Write what is in a queue until it is closed. Who does not read is dropped, and keeps nobody waiting."""
+    """Write what is in a queue until it is closed, or its reader signs out. Who does not read is dropped."""
     limits = handler.context.limits
     try:
-        while not queue.is_closed and not handler.is_gone:
+        while not (queue.is_closed or handler.is_gone or handler.is_signed_out):
             handler.write(queue.take())
             async with asyncio.timeout(limits.slow_s):
                 await handler.flush()
@@ -95,7 +95,9 @@ class Ask(Guarded):
         command = command_in(self)
         try:
             asked = await self.context.act(session.person, lambda: user_client.foretell(command.split("\n")))
-            asked = replace(asked, command=command)
+            if taken := self.get_body_arguments("taken"):  # After the preview: its version covers later changes.
+                await self.context.hub.wait_for(lambda: user_client.check_texts(taken))
+            asked = replace(asked, command=command, verb=self.get_body_argument("verb", ""))
             viewer = await self.context.hub.wait_for(lambda: user_client.viewer(session.token))
         except SignedOut:
             raise HTTPError(401, reason="The access token has ended") from None
@@ -111,16 +113,18 @@ class Run(Guarded):
     """Runs a command that the user agreed to."""
 
     async def post(self) -> None:
-        """What became of it."""
+        """What became of it, or a new question."""
         session = self.check_form()
         user_client = self.context.user_client(session.person)
         command = command_in(self)
         seen, confirmed = self.get_body_argument("version", ""), self.get_body_argument("confirm", "")
         viewer = Viewer(user=session.person.user, cluster="", may_act=True, token=session.token)
+        lines, answers = command.split("\n"), self.fields()
         try:
-            ran = await self.context.act(
-                session.person, lambda: user_client.run(command.split("\n"), seen=seen, confirmed=confirmed)
-            )
+            if again := await self.context.act(session.person, lambda: user_client.ask_again(lines, answers)):
+                self.answer(masked_command(command), question(replace(again, command=command), viewer), viewer)
+                return
+            ran = await self.context.act(session.person, lambda: user_client.run(lines, seen=seen, confirmed=confirmed))
             if isinstance(ran.error, SignedOut):
                 raise ran.error
             done = replace(ran.result, command=command)

@@ -30,8 +30,7 @@ class Forms(Guarded):
         session = self.check_form()
         user_client = self.context.user_client(session.person)
         viewer = Viewer(user=session.person.user, cluster="", may_act=True, token=session.token)
-        # Tornado's own reader would change a password that has blanks at its ends or control characters.
-        answers = {name: self.decode_argument(values[-1]) for name, values in self.request.body_arguments.items()}
+        answers = self.fields()
         take = {"check": _check, "question": _ask, "run": _run}[step]
         try:
             text = await self.context.act(session.person, lambda: take(user_client, answers, viewer))
@@ -61,6 +60,8 @@ def _ask(user_client: UserClient, answers: Mapping[str, str], viewer: Viewer) ->
 def _run(user_client: UserClient, answers: Mapping[str, str], viewer: Viewer) -> str:
     """A change that lands between the comparison of the stamp and the commit is caught by the version."""
     found = _valid(user_client, answers)
+    if again := user_client.ask_again(found.change.lines, answers):
+        return question(replace(again, command=found.command), viewer, form_verb=found.change.verb)
     ran = user_client.run(found.change.lines, seen=answers.get("version") or found.version, confirmed="")
     if isinstance(ran.error, SignedOut):
         raise ran.error

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from typing import Any, Final
 from urllib.parse import urlsplit
 
 from tornado.web import HTTPError, RequestHandler
 
+from hashell.client.demo_folder import MARK
 from hashell.errors import HashellError, SignedOut, TimedOut, Unreachable, Usage
 from hashell.web.pages.document import document, error_page
 from hashell.web.pages.sign_in import sign_in_page
@@ -28,9 +30,12 @@ HEADERS: Final = {
     "Server": "hashell",
 }
 SAFE: Final = ("GET", "HEAD")
-SIGNED_OUT: Final = "You are not signed in. Open the link that hashell web has printed; each link works once."
+_NEW_LINK: Final = (
+    "For a new one, type web at the demo's prompt." if MARK in os.environ else "Its terminal shows a new one."
+)
+SIGNED_OUT: Final = f"You are not signed in. Each link of hashell web works once. {_NEW_LINK}"
 USED: Final = "This link was used already, or is older than ten minutes. hashell web link makes a new one."
-GONE: Final = "This link was used already, or hashell web was started again. Its terminal shows a new link."
+GONE: Final = f"This link was used already, or hashell web was started again. {_NEW_LINK}"
 
 
 class Guarded(RequestHandler):
@@ -75,6 +80,16 @@ class Guarded(RequestHandler):
         if self.signed_in is None:
             raise HTTPError(401, reason="Not signed in")
         return self.signed_in
+
+    @property
+    def is_signed_out(self) -> bool:
+        """Has the session ended with which this request began?"""
+        cookie = self.get_cookie(self.context.server_address.cookie) or ""
+        return self.signed_in is not None and self.context.find(cookie) is None
+
+    def fields(self) -> dict[str, str]:
+        """The fields of a form. Tornado's own reader would change a password with blanks or control characters."""
+        return {name: self.decode_argument(values[-1]) for name, values in self.request.body_arguments.items()}
 
     def check_form(self) -> SignedIn:
         """The session, if the form was made for it."""

@@ -25,7 +25,6 @@ PAUSE_S: Final = 0.1
 REFRESH_S: Final = 10.0
 """Pages are computed again after this time, also without a change: some show how long ago something was."""
 TOLD_MAX: Final = 3
-OK: Final = 200
 LOG: Final = logging.getLogger("hashell.web")
 _TOLD: Final = frozenset({"quorum", "dc", "node", "resource", "failure"})
 """The events that are read out to people who do not see the page."""
@@ -128,7 +127,6 @@ class Hub:
                 page = await self.wait_for(partial(audience.look, address))
                 self.looks += 1
                 topic.pieces = topic.pieces or page.pieces
-                queue.is_closed = page.status != OK
         except BaseException:
             self.leave(user_client, queue)
             raise
@@ -182,8 +180,6 @@ class Hub:
             topic.pieces = page.pieces
             for queue in topic.queues:
                 queue.put(changed, told)
-                if page.status != OK:
-                    queue.close()
         for queue, news in list(audience.followers.items()):
             queue.report(*await self.wait_for(partial(audience.events, news)))
 

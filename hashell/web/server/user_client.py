@@ -16,7 +16,7 @@ from hashell.session.session import Session
 from hashell.session.source import source_of
 from hashell.web import actions
 from hashell.web.actions import Ran
-from hashell.web.forms.submission import Submission, submitted
+from hashell.web.forms.submission import Submission, check_texts, submitted
 from hashell.web.pages.form import ONLY_READING
 from hashell.web.pages.routes import page
 from hashell.web.proxy_clients import ProxyClient
@@ -136,6 +136,25 @@ class UserClient:
     def preview(self, lines: Sequence[str]) -> Question:
         """The same; raises the errors of `hashell.errors`."""
         return self._with_client(lines, lambda client: actions.preview(client, lines, self._agents))
+
+    def ask_again(self, lines: Sequence[str], answers: Mapping[str, str]) -> Question | None:
+        """The new question, if more is at stake now than in the one that `answers` agree to. Raises if it is refused.
+
+        It keeps the version of the first one, so that what others have changed since is still not overwritten.
+        """
+        if "stakes" not in answers:
+            return None
+        asked = self.preview(lines)
+        if asked.refusal:
+            raise Refused(asked.refusal)
+        if asked.stakes <= set(answers["stakes"].split()):
+            return None
+        return replace(asked, version=answers.get("version", ""), verb=answers.get("verb", ""), is_repeated=True)
+
+    def check_texts(self, taken: Sequence[str]) -> None:
+        """Raise `Refused` if objects have changed since their texts were taken into a draft."""
+        self._reader.forget()
+        self.read(lambda session: check_texts(session, taken))
 
     def run(self, lines: Sequence[str], *, seen: str = "", confirmed: str | None = None, key: str = "") -> Ran:
         """Run lines of the shell."""

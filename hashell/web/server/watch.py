@@ -31,18 +31,18 @@ class Watch(Follower):
         self._pid: int | None = None
 
     def on_connected(self, client: Client) -> None:
-        """Note which daemon it is, and make sure that it answers."""
-        self._pid = client.daemon_pid()
+        """Make sure that a daemon answers, and note which one: the client of a demo may have gone to another."""
         if not isinstance(client.ask(GetStatus()), StatusIs):
             raise Unreachable("The cluster does not report its status.")
+        self._pid = client.daemon_pid()
         self._changed()
 
     def on_event(self, client: Client, event: Changed | None) -> None:
-        """Pass an event on. In a silence, check that the daemon is still the same."""
+        """Pass an event on. If the daemon is not the same in a silence, begin with the one that answers now."""
         if event is not None:
             self._changed()
         elif client.daemon_pid() != self._pid:
-            raise Unreachable("The daemon has ended.")
+            self.on_connected(client)
 
     def on_lost(self, error: Exception) -> None:
         """The pages ask for themselves, and show what is wrong. Only a bug is logged."""

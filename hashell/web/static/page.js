@@ -12,6 +12,7 @@
   let timer = 0;
   let asked = null; // The draft that the last question was about.
   let then = null; // The page that is opened if the answer to the last question succeeds.
+  let questions = 0; // Only the answer to the last one is shown.
 
   // ---- Pieces. Elements that stay are kept, and with them focus, selection, scrolling and open details.
 
@@ -65,11 +66,18 @@
 
   function put({ id, html }) {
     const piece = find(`piece-${id}`);
+    if (!piece && id === "error") showGone(html);
     if (!piece) return;
     const hadFocus = piece.contains(document.activeElement);
     takeInside(piece, parsed(html));
     if (hadFocus && !piece.contains(document.activeElement)) find("main").focus({ preventScroll: true });
     name();
+  }
+
+  // If its subject comes back, the page gets all pieces again.
+  function showGone(html) {
+    for (const piece of document.querySelectorAll(".piece")) piece.replaceChildren();
+    document.querySelector(".piece").append(parsed(`<p class="lead">It no longer exists.</p>${html}`));
   }
 
   // The first words of the tab say what is wrong.
@@ -109,6 +117,8 @@
   function lost() {
     stop();
     timer = setTimeout(follow, AGAIN_MS);
+    const leaveIfSignedOut = ({ status }) => status === 401 && location.reload();
+    fetch("/sign-in", { redirect: "manual" }).then(leaveIfSignedOut, () => {});
     if (!document.documentElement.classList.contains("live") && find("live").textContent) return;
     document.documentElement.classList.remove("live");
     find("live").textContent = `NOT CURRENT since ${new Date().toLocaleTimeString()}`;
@@ -121,19 +131,25 @@
 
   // ---- Questions and results.
 
-  async function post(address, fields) {
+  async function post(address, fields, doubt = "") {
     try {
       const answer = await fetch(address, { method: "POST", body: new URLSearchParams(fields) });
       return parsed(await answer.text());
     } catch {
-      return parsed('<p class="error">The server of this page does not answer. Is hashell web running?</p>');
+      return parsed(`<p class="error">${doubt}The server of this page does not answer. Is hashell web running?</p>`);
     }
   }
 
   async function ask(address, fields) {
     dialog.textContent = "Asking the cluster what would happen …";
     dialog.showModal();
-    dialog.replaceChildren(await post(address, fields));
+    const own = ++questions;
+    const answer = await post(address, fields);
+    if (own === questions) show(answer);
+  }
+
+  function show(question) {
+    dialog.replaceChildren(question);
     (dialog.querySelector("[autofocus], input:not([type=hidden])") ?? dialog).focus({ preventScroll: true });
   }
 
@@ -146,9 +162,17 @@
     for (const earlier of results.querySelectorAll(":scope > :not(.running)")) earlier.remove();
     results.prepend(place);
     place.scrollIntoView({ block: "nearest" });
-    place.replaceChildren(await post(address, fields));
+    const before = questions;
+    const answer = await post(address, fields, "The outcome is unknown: see History before you try again. ");
+    const isQuestion = answer.getElementById("question-title");
+    if (isQuestion && before === questions) {
+      place.remove();
+      dialog.showModal();
+      return show(answer);
+    }
+    place.replaceChildren(isQuestion ? answer.querySelector("[role=alert]") : answer); // The user has gone on.
     place.className = "";
-    if (place.querySelector(".good") && made === sessionStorage.getItem(draft)) keep("");
+    if (place.querySelector(".good") && made === sessionStorage.getItem(draft)) (keep(""), keepStamps({}));
     say(place.textContent);
     const good = place.querySelector(".good");
     const next = good && (good.dataset.then ?? following);
@@ -170,6 +194,10 @@
     const fields = new FormData(form);
     if (button?.name) fields.set(button.name, button.value);
     if (!fields.has("_xsrf")) fields.set("_xsrf", find("act").elements._xsrf.value);
+    if (button?.closest(".result")) fields.set("verb", button.textContent);
+    if (form.contains(find("command")) && find("command").value.includes("configure update")) {
+      for (const stamp of Object.values(stamps())) fields.append("taken", stamp);
+    }
     return fields;
   }
 
@@ -199,7 +227,7 @@
       find("main").focus({ preventScroll: true });
     }
     if (button.dataset.copy) copy(button);
-    if ("edit" in button.dataset) edit(button.closest(".object").firstChild.textContent);
+    if ("edit" in button.dataset) edit(button.closest(".object").firstChild.textContent, button.dataset.edit);
   });
 
   async function copy(button) {
@@ -220,11 +248,18 @@
     if (find("command") && find("command").value !== text) find("command").value = text;
   }
 
-  function edit(text) {
+  // By the id of each object in the draft: how it was when its text was taken.
+  const stamps = () => JSON.parse(sessionStorage.getItem(`stamps of ${draft}`) ?? "{}");
+  const keepStamps = (all) => sessionStorage.setItem(`stamps of ${draft}`, JSON.stringify(all));
+
+  function edit(text, stamp) {
     const field = find("command");
     const change = `configure update ${text.replace(/^#.*\n/gm, "")}`;
     const begins = change.split(/\s+/, 4).join(" ");
-    if (!`${field.value.replace(/\s+/g, " ")} `.includes(`${begins} `)) keep([field.value.trim(), change].filter(Boolean).join("\n"));
+    if (!`${field.value.replace(/\s+/g, " ")} `.includes(`${begins} `)) {
+      keepStamps({ ...(field.value.trim() ? stamps() : {}), [stamp.split(" ")[1]]: stamp });
+      keep([field.value.trim(), change].filter(Boolean).join("\n"));
+    }
     const at = field.value.indexOf(begins);
     field.focus();
     field.setSelectionRange(at, at);

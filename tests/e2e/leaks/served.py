@@ -99,7 +99,7 @@ class Visit:
         assert isinstance(token, TokenIs)
         self._headers = {"Authorization": f"Bearer {token.token}", "Content-Type": "application/json"}
         self._search("/sign-in", browser.sign_in(link.token))
-        wait_until(lambda: browser.get("/live?page=/nothing").status == 200, LIMIT_S, "the server finds the cluster")
+        wait_until(browser.can_follow, LIMIT_S, "the server finds the cluster")
 
     def _search(self, channel: str, answer: Answer, detail: str = "") -> int:
         self._judge.search(channel, f"{channel} {detail}", f"{answer.headers}\n{_OWN_COMMAND.sub('', answer.text)}")

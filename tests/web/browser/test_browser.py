@@ -18,8 +18,8 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from tests.web.browser.accessibility import check_for_everybody
 from tests.web.browser.conftest import Window
-from tests.web.pages.scene import PAGES
-from tests.web.server.site import Site
+from tests.web.pages.scene import FENCED, PAGES
+from tests.web.server.site import Cluster, Site
 
 
 pytestmark = [pytest.mark.release, pytest.mark.slow, pytest.mark.needs("chromium")]
@@ -126,9 +126,7 @@ def test_what_was_done_can_be_undone(window: Window) -> None:
     window.agree("Standby node1")
     window.page.locator("#piece-state", has_text="standby").wait_for()
     window.click("Undo “Standby node1”")
-    title = window.page.locator("dialog h2").inner_text()
-    assert title.startswith("Undo version")
-    window.agree(title.removesuffix("?"))
+    window.agree("Undo “Standby node1”")
     window.page.locator("#piece-state", has_text="online").wait_for()
 
 
@@ -195,16 +193,18 @@ def test_only_the_last_result_is_shown_below_the_problems(window: Window) -> Non
     assert window.open("/").locator("#piece-problems + #results").count() == 1
 
 
-def test_fencing_needs_the_name_typed(window: Window) -> None:
-    window.open("/node/node3")
-    page = window.click("Fence node3")
-    agree = page.get_by_role("dialog").get_by_role("button", name="Fence node3")
-    page.keyboard.type("node2")
-    agree.click()
-    assert page.locator("dialog[open]").count() == 1
-    assert page.locator(".running, .result").count() == 0
-    page.keyboard.press("Escape")
-    page.locator("dialog:not([open])").wait_for(state="attached")
+def test_fencing_needs_the_name_typed(chromium: Browser) -> None:
+    with Site(Cluster(FENCED), Limits()) as site, chromium.new_context() as context:
+        window = Window(context.new_page(), f"http://127.0.0.1:{site.port}/sign-in?key={site.key()}")
+        window.open("/node/node3")
+        page = window.click("Fence node3")
+        agree = page.get_by_role("dialog").get_by_role("button", name="Fence node3")
+        page.keyboard.type("node2")
+        agree.click()
+        assert page.locator("dialog[open]").count() == 1
+        assert page.locator(".running, .result").count() == 0
+        page.keyboard.press("Escape")
+        page.locator("dialog:not([open])").wait_for(state="attached")
 
 
 def test_the_keyboard_is_enough(window: Window) -> None:

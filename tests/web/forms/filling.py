@@ -53,8 +53,7 @@ class Filling:
 
     def preview(self) -> str:
         html = self.send("question").text
-        if version := re.search(r'name="version" value="([^"]*)"', html):
-            self.fields["version"] = version[1]
+        self.fields |= re.findall(r'name="(version|stakes)" value="([^"]*)"', html)
         return Reader(html).text
 
     def run(self) -> str:

@@ -19,7 +19,7 @@ from hashell.web.forms.operations import advised_operations
 from hashell.web.forms.recipes import secret_parameters
 from hashell.web.pages.markup import path
 from hashelld.model.agents.metadata import Metadata, Parameter
-from hashelld.model.resource import Agent, value_of
+from hashelld.model.resource import Agent, Primitive, value_of
 from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents
 from tests.web.forms.filling import Filling
 from tests.web.pages.scene import Reader
@@ -375,3 +375,20 @@ def test_emptied_rows_are_removed_but_a_resource_stays_watched(site: Site) -> No
 def test_a_unit_gets_timeouts_only_on_pacemaker(client: type[MemoryClient], timed: list[str]) -> None:
     advised = advised_operations(Session(client()), Agent("systemd", "", "nginx"))
     assert [one.name for one in advised if "100s" in repr(one)] == timed
+
+
+@pytest.mark.parametrize(("key", "value"), [("pcmk_host_list", "node1 Node4"), ("pcmk_host_map", "node4:1")])
+def test_a_wrong_node_is_told_beside_its_list(site: Site, key: str, value: str) -> None:
+    answers = {"id": "fence-node4", "params.ip": "ups", f"params.{key}": value}
+    remarks = Filling(site.browser(), "/add/resource/stonith:fence_test", answers).send("check").json["remarks"]
+    assert [one["field"] for one in remarks if "is not a node" in one["text"]] == [f"params.{key}"]
+
+
+def test_a_new_resource_can_do_without_a_monitor(site: Site) -> None:
+    form = Filling(site.browser(), NEW_WEB, {"id": "shop", "params.port": "1"})
+    assert "false" in form.options["operation.1.enabled"]
+    form.fields["operation.1.enabled"] = "false"
+    form.save()
+    shop = site.cluster.cib.find("shop")
+    assert isinstance(shop, Primitive)
+    assert [one.option("enabled") for one in shop.operations if one.name == "monitor"] == ["false"]

@@ -7,11 +7,14 @@ from html.parser import HTMLParser
 from hashell.web.pages.document import document
 from hashell.web.pages.routes import page
 from hashell.web.values import Page, Viewer
-from tests.shell.memory import Shell
+from tests.shell.memory import WEB, Shell
 
 
 ADMIN = Viewer(user="root", cluster="test", may_act=True, token="secret-token")
 READER = Viewer(user="guest", cluster="test")
+FENCED = WEB.replace("enabled=false", "enabled=true") + (
+    'primitive power stonith:fence_test params pcmk_host_list="node1 node2 node3"\n'
+)
 PAGES = (
     "/",
     "/resource/web",

@@ -8,11 +8,13 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.grammar.bind import call_of
+from hashell.outcomes import WARNING, Finding
+from hashell.web.pages.problems import problem_list
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FENCING, OUTAGE, Incident
 from hashelld.wire.client import Fenced
 from tests.shell.memory import NOON_MS, WATCHED, WEB, Shell
-from tests.web.pages.scene import ADMIN, PAGES, READER, opened, read
+from tests.web.pages.scene import ADMIN, PAGES, READER, Reader, opened, read
 
 
 def test_nothing_wrong_is_one_line():
@@ -214,3 +216,28 @@ def test_the_overview_is_searched_by_name_group_node_and_agent(wanted, shown):
     assert [name for name in ("web", "cache", "queue") if name in table] == shown.split()
     assert "1 resource running, 2 not watched" in text
     assert "Runs nothing" not in text
+
+
+@pytest.mark.parametrize(("begin", "end"), [("standby", "online"), ("maintenance", "ready")])
+def test_a_node_that_is_off_offers_to_end_what_is_configured(begin, end):
+    shell = Shell()
+    shell.client.lose("node2")
+    shell.run(f"node {begin} node2")
+    commands = read(shell, "/node/node2").commands
+    assert f"node {end} node2" in commands
+    assert f"node {begin} node2" not in commands
+
+
+@pytest.mark.parametrize(
+    ("text", "viewer", "links"),
+    [
+        ("web failed. See history events --since 24h, then", READER, ["/history?since=24h"]),
+        ("to configure fencing, see: help fencing", ADMIN, ["/add/device"]),
+        ("to configure fencing, see: help fencing", READER, []),
+    ],
+)
+def test_advice_leads_to_the_page_for_it(text, viewer, links):
+    for finding in (Finding(WARNING, "unsafe", "UNSAFE", text), Finding(WARNING, "unsafe", "UNSAFE", "", advice=text)):
+        found = Reader(str(problem_list([finding], viewer, has_advice=True)))
+        assert found.links == links
+        assert text in "".join(found.words)

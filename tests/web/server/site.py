@@ -171,6 +171,11 @@ class Browser:
     def live(self, path: str = "/") -> Stream:
         return self._stream(f"/live?page={quote(path, safe='')}")
 
+    def can_follow(self) -> bool:
+        connection, response = self._open("GET", "/live?page=/nothing", None, None)
+        Stream(connection, response).close()
+        return response.status == 200
+
     def events(self, headers: Mapping[str, str]) -> Stream:
         return self._stream("/api/v1/events", headers)
 
@@ -200,9 +205,7 @@ def hashell_web(*options: str) -> Iterator[tuple[subprocess.Popen[str], Browser]
             assert link.port is not None
             browser = Browser(link.port)
             assert browser.get(f"{link.path}?{link.query}").status == 303
-            wait_until(
-                lambda: browser.get("/live?page=/nothing").status == 200, LIMIT_S, "the server finds the cluster"
-            )
+            wait_until(browser.can_follow, LIMIT_S, "the server finds the cluster")
             yield web, browser
         finally:
             web.terminate()

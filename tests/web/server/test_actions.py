@@ -14,7 +14,9 @@ from hashell.web.pages.dialogs import question
 from hashell.web.values import Question, Viewer
 from hashelld.model.resource import value_of
 from hashelld.wire import client as wire
+from tests.shell.lines import LINES
 from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents
+from tests.web.pages.scene import FENCED
 
 
 AGENTS = TestAgents()
@@ -40,14 +42,14 @@ def changes(client: MemoryClient) -> list[wire.Request]:
         ("node standby node1", {"move"}),
         ("resource stop web", {"stop"}),
         ("resource move web node2", {"move"}),
-        ("resource restart web", {"stop"}),
+        ("resource restart web", {"restart"}),
         ("configure primitive more ocf:test:Dummy", {"start"}),
         ("configure delete web --cascade", {"stop"}),
         ("node fence node1", {"fence", "start", "move"}),
     ],
 )
 def test_a_question_shows_what_would_happen_and_changes_nothing(line: str, verbs: set[str]) -> None:
-    client = MemoryClient()
+    client = MemoryClient(FENCED if "fence" in verbs else WEB)
     asked = foretell(client, line)
     assert not asked.refusal
     assert isinstance(asked.changes, Planned)
@@ -122,7 +124,8 @@ def test_what_takes_effect_at_once_cannot_be_one_of_several() -> None:
 
 
 def test_fencing_needs_the_name_of_the_node() -> None:
-    client = MemoryClient()
+    assert "fencing is disabled" in foretell(MemoryClient(), "node fence node2").refusal
+    client = MemoryClient(FENCED)
     asked = foretell(client, "node fence node2")
     assert asked.type_to_confirm == "node2"
     assert asked.warnings == ("Fence node2? All resources that it runs are interrupted.",)
@@ -246,3 +249,23 @@ def test_deleting_the_last_fencing_device_leads_to_the_properties() -> None:
     shown = question(foretell(client, "configure delete f"), Viewer(user="anna", cluster="web", may_act=True))
     assert 'href="/settings/property"' in shown
     assert "--force" not in shown
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("path", [one.path for one in all_commands() if one.in_web])
+def test_the_question_shows_the_plan_of_the_dry_run(path: str) -> None:
+    client = MemoryClient()
+    *before, line = LINES[path]
+    for one in before:
+        run(client, one, confirmed="node2")
+    planned = run(client, f"{line} --dry-run", confirmed="node2").outcome
+    if isinstance(planned, Planned):
+        shown = foretell(client, line).changes
+        assert shown is not None
+        assert (shown.changes, shown.nowhere, shown.diff) == (planned.changes, planned.nowhere, planned.diff)
+
+
+def test_a_deletion_names_what_goes_with_it() -> None:
+    client = MemoryClient(f"{WEB}order first Optional: cache web")
+    asked = foretell(client, "configure delete cache --cascade")
+    assert asked.warnings[0] == "This also deletes first, and changes apps."

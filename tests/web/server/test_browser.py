@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import json
 import re
+from itertools import islice
+
+import pytest
+from lxml import etree
 
 from hashell.language.format import format_cib
 from tests.labs.waiting import wait_until
@@ -123,10 +127,77 @@ def test_a_browser_that_stops_reading_is_dropped_and_harms_nobody(site: Site) ->
         stream.until("web stopped on node1")
 
 
-def test_a_page_of_something_that_is_gone_is_not_current(site: Site) -> None:
+def test_a_page_of_something_that_is_gone_says_so(site: Site) -> None:
     browser = site.browser()
     stream = browser.live("/resource/web")
     stream.until('"html"')
     browser.post("/run", command="configure delete web --cascade")
-    assert list(stream)
+    stream.until("no resource 'web'")
+    browser.live("/resource/web").until("no resource 'web'")
     assert browser.get("/resource/web").status == 404
+
+
+def test_the_streams_of_a_session_end_with_it_and_no_others(site: Site) -> None:
+    leaving, staying = site.browser(), site.browser()
+    ending, lasting = (leaving.live(), leaving.events({})), staying.live()
+    leaving.post("/sign-out")
+    staying.post("/run", command="resource stop web")
+    lasting.until("web stopped on node1")
+    for stream in ending:
+        assert not [data for _id, _name, data in islice(stream, 100) if "resource stop web" in data]
+        assert next(iter(stream), None) is None
+
+
+def agreement(html: str) -> dict[str, str]:
+    """What the browser sends if the user says yes to a question."""
+    return {one.attrib["name"]: one.attrib["value"] for one in etree.HTML(html).iterfind(".//input[@type='hidden']")}
+
+
+@pytest.mark.parametrize(
+    ("command", "meanwhile", "is_asked_again"),
+    [
+        ("node standby node3", "node standby node1 node2", True),
+        ("node standby node3 reboot", "node standby node1 node2", True),
+        ("node standby node3\nconfigure set web.port 80", "node standby node1 node2", True),
+        ("resource restart web", "configure order after Mandatory: web apps", True),
+        ("node standby node1", "node standby node2 node3", True),
+        ("node standby node1", "node standby node3", False),
+        ("node standby node1", "resource stop web", False),
+        ("resource stop web", "configure set cache.meta.priority 1", False),
+    ],
+)
+def test_only_what_is_worse_is_asked_again(site: Site, command: str, meanwhile: str, *, is_asked_again: bool) -> None:
+    browser = site.browser()
+    asked = browser.post("/question", command=command)
+    assert "Done" in browser.post("/run", command=meanwhile).text
+    before = site.cluster.serial, site.cluster.views
+    answer = browser.post("/run", **agreement(asked.text))
+    if is_asked_again:
+        assert (site.cluster.serial, site.cluster.views) == before
+        assert "has changed since the preview" in answer.text
+        answer = browser.post("/run", **agreement(answer.text))
+    assert "Done" in answer.text
+
+
+def test_a_command_whose_own_question_has_changed_asks_again(site: Site) -> None:
+    browser = site.browser()
+    asked = browser.post("/question", command="configure erase")
+    browser.post("/run", command="configure location other web 5: node2")
+    assert "has changed since the preview" in browser.post("/run", **agreement(asked.text)).text
+
+
+def test_what_cannot_be_foretold_any_more_is_not_done(site: Site) -> None:
+    browser = site.browser()
+    asked = browser.post("/question", command="resource restart web")
+    browser.post("/run", command="resource stop web")
+    assert "Not done" in browser.post("/run", **agreement(asked.text)).text
+
+
+def test_the_second_question_does_not_forget_a_change_of_the_same_object(site: Site) -> None:
+    browser = site.browser()
+    asked = browser.post(
+        "/question", command="configure update primitive web ocf:test:Web params port=80 op monitor interval=9s"
+    )
+    browser.post("/run", command="configure set web.port 81")
+    again = browser.post("/run", **agreement(asked.text))
+    assert "changed the same objects" in browser.post("/run", **agreement(again.text)).text
