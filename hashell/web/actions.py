@@ -114,8 +114,10 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
             return _without_change(command, outcome)
     session.options.dry_run = True
     planned = run_line(session, lines[0]).outcome
-    if not isinstance(planned, Planned):
+    if not isinstance(planned, Planned) and has_own_preview:
         return _without_change(command, planned)
+    if not isinstance(planned, Planned):  # It makes a change, and its dry run tells that in words.
+        return Question(command=command, warnings=(_text(planned),), version=str(applied.version))
     warnings = (one for one in planned.warnings if not any(one in question for question in questions))
     return Question(
         command=command,
@@ -249,7 +251,7 @@ def _cascade(call: Call, change: wire.Request) -> tuple[str, ...]:
     if call.command.name not in ("delete", "ungroup") or not isinstance(change, wire.MakeCommit):
         return ()
     deleted = [one.id for one in change.edits if isinstance(one, Delete) and one.id not in call.arguments]
-    changed = [one.object.id for one in change.edits if isinstance(one, Put)]
+    changed = [one.object.id for one in change.edits if isinstance(one, Put) and one.object.id not in call.arguments]
     parts = [f"{verb} {listed(names)}" for verb, names in (("deletes", deleted), ("changes", changed)) if names]
     return (f"This also {', and '.join(parts)}.",) if parts else ()
 

@@ -38,7 +38,7 @@ class Question(msgspec.Struct, frozen=True, kw_only=True):
     command: str
     """The line of the shell's language that is run, as a user can type it."""
     changes: Planned | None = None
-    """What the cluster would do, as with --dry-run; None if the command is refused."""
+    """What the cluster would do, as with --dry-run; None if there is no plan."""
     questions: tuple[str, ...] = ()
     """What the command itself asks. The warnings tell it, too."""
     warnings: tuple[str, ...] = ()

@@ -10,6 +10,7 @@ import pytest
 
 from hashell.cluster.recipes.catalog import web_recipes
 from hashell.cluster.recipes.recipe import read_recipe
+from hashell.errors import Refused
 from hashell.grammar.words import join
 from hashell.language.format import format_cib
 from hashell.session.session import Session
@@ -17,6 +18,7 @@ from hashell.web import actions
 from hashell.web.forms.addresses import address_of
 from hashell.web.forms.operations import advised_operations
 from hashell.web.forms.recipes import secret_parameters
+from hashell.web.forms.submission import check_texts
 from hashell.web.pages.markup import path
 from hashelld.model.agents.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, Primitive, value_of
@@ -392,3 +394,13 @@ def test_a_new_resource_can_do_without_a_monitor(site: Site) -> None:
     shop = site.cluster.cib.find("shop")
     assert isinstance(shop, Primitive)
     assert [one.option("enabled") for one in shop.operations if one.name == "monitor"] == ["false"]
+
+
+def test_the_text_of_every_kind_of_object_is_accepted_until_that_object_changes(site: Site) -> None:
+    taken = re.findall(r'data-edit="([^"]+)"', site.browser().get("/configuration").text)
+    assert len(taken) == len(site.cluster.cib.objects)
+    elsewhere(site.cluster, "configure set web.port 81")
+    session = Session(site.cluster)
+    check_texts(session, [one for one in taken if not one.endswith(" web")])
+    with pytest.raises(Refused, match="has changed web since you took its text"):
+        check_texts(session, taken)
