@@ -102,7 +102,8 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
     if len(lines) != 1:
         return _of_several(session, command, *_collected(client, lines, agents))
     call = _admit(session, lines[0])
-    applied, word, notes = session.applied(), "", ()
+    applied, word = session.applied(), ""
+    notes: tuple[str, ...] = ()
     # A dry run asks nothing, so the command first runs up to its first change. These tell all in their preview.
     has_own_preview = call.command.path in (_RECIPE, "undo") or "failback" in (call.command.name, *call.options)
     if "dry_run" in call.options or not has_own_preview:

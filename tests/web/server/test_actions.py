@@ -258,15 +258,15 @@ def test_the_question_shows_the_plan_of_the_dry_run(path: str) -> None:
     *before, line = LINES[path]
     for one in before:
         run(client, one, confirmed="node2")
-    serial = client.serial
+    serial, asked = client.serial, foretell(client, line)
     planned = run(client, f"{line} --dry-run", confirmed="node2").outcome
-    if isinstance(planned, Planned):
-        shown = foretell(client, line).changes
-        assert shown is not None, foretell(client, line).refusal
-        assert (shown.changes, shown.nowhere, shown.diff) == (planned.changes, planned.nowhere, planned.diff)
-    elif foretell(client, line).refusal:
+    if asked.refusal:
         run(client, line, confirmed="node2")
         assert client.serial == serial, "only what changes nothing may be refused"
+    elif isinstance(planned, Planned):
+        shown = asked.changes
+        assert shown is not None
+        assert (shown.changes, shown.nowhere, shown.diff) == (planned.changes, planned.nowhere, planned.diff)
 
 
 def test_a_deletion_names_what_goes_with_it() -> None:
