@@ -160,7 +160,7 @@ cluster links commands.cluster.status Show the links from this node to the other
 cluster qdisk commands.cluster.qdisk Create or show a quorum disk.
 cluster quorum commands.cluster.quorum Show the quorum, or change votes and modes.
 cluster readiness commands.cluster.readiness Show which failures the services would survive.
-cluster reconfigure commands.cluster.reconfigure Change timers, addresses or links on all nodes.
+cluster reconfigure commands.cluster.reconfigure Change timers, addresses or the key on all nodes.
 cluster remove commands.cluster.nodes Remove a node from the cluster permanently.
 cluster replace commands.cluster.nodes Replace a dead node with a new machine.
 cluster restart commands.cluster.daemon Restart the daemon on nodes, by default on this one.
