@@ -62,7 +62,7 @@ def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
     before = session.applied().cib
     after = edited(before, intent.edits)
     yield from _of_rights(session, before, intent)
-    yield from _of_nodes(status, before, after)
+    yield from _of_nodes(status, before, after, intent.stops)
     yield from _of_watchdog(status, before, after, is_forced=session.options.force)
     for request in intent.requests:
         yield from _of_hashelld(session, status, request)
@@ -93,7 +93,7 @@ def _of_rights(session: Session, cib: Cib, intent: Intent) -> Iterator[Reason]:
             yield wire.Refused("permission", _NOT_PERMITTED, tuple(texts))
 
 
-def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason]:
+def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib, stops: tuple[str, ...]) -> Iterator[Reason]:
     arbiter = status.setup and status.setup.electorate.network_arbiter
     if arbiter and before.node(arbiter) is None and after.node(arbiter) is not None:
         yield f"{arbiter} is the arbiter: it votes and runs nothing, so it is not a node to configure"
@@ -101,7 +101,7 @@ def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason
         node = view.node
         if view.is_remote or before.node(node) is None or after.node(node) is not None:
             continue
-        if view.online:
+        if view.online and node not in stops:
             yield f"the node {node} cannot be deleted: it is in the cluster\n  first: cluster stop {node}"
         elif view.unclean:
             yield f"the node {node} cannot be deleted: it is not confirmed to be off\n  first: node fence {node}"
