@@ -33,6 +33,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
 from hashelld.cib.resources import members_of
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
+from hashelld.wire.marks import LISTED
 
 
 LEVEL = "history"
@@ -351,7 +352,7 @@ def _other_commands(session: Session) -> list[HistoryEntry]:
     for step in steps_of(session.expect(GetHistory(ENTRIES_ASKED, with_commands=True), HistoryIs).entries):
         if listed_or_named(step.entries):
             changes += 1
-        else:
+        elif LISTED in step.mark.flags:
             newest_of[changes, step.command, author_of(step.entries[0])] = step.entries[0]
     return list(newest_of.values())
 

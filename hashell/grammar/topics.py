@@ -403,8 +403,8 @@ TOPICS: Final = (
         "The node itself gets a new name by leaving the cluster and joining it again; the manual has all steps.",
         steps=(
             ("Rename a resource; this restarts it", "configure rename web www"),
-            ("For a node, save the configuration: its constraints will be deleted", "configure save cluster.crm"),
-            ("Stop and remove the node, and add it under its new name", "help cluster remove", "help cluster add"),
+            ("Remove a node with its constraints and fencing, and add it under its new name",
+             "cluster remove node3 --cascade", "cluster add berlin=10.0.0.3 --ssh"),
         ),
         manual="hashell-nodes",
     ),

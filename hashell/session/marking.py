@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.errors import HashellError
 from hashelld.model.secrecy.texts import masked_command
 from hashelld.wire.client import RecordCommand
-from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark
+from hashelld.wire.marks import AUTOMATIC, LISTED, PROCEDURE, UNFINISHED, Mark
 
 
 if TYPE_CHECKING:
@@ -95,7 +95,7 @@ class Marking:
         if not self._needs_record or self.is_automatic:
             return
         self._needs_record = False
-        with suppress(HashellError):
+        with suppress(HashellError), self.flagged(LISTED):
             if keeps_commands(client):
                 client.ask(RecordCommand(masked_command(self.public_line or line), str(self.mark)), ANSWER_MS)
 

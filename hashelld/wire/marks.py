@@ -14,6 +14,8 @@ from hashelld.wire.log import Change, Commit, Operation
 
 AUTOMATIC: Final = "a"
 """An agent or the demo has run the command, not a person."""
+LISTED: Final = "l"
+"""`history log` may show this record of a command. A stored one without the flag may have a program's arguments."""
 PROCEDURE: Final = "p"
 """The command also works on machines, so its commits are only a part of it."""
 RELEASE: Final = "r"

@@ -30,7 +30,7 @@ location web-home web 50: node1
 property stonith-enabled=false
 """
 NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
-NEED_MACHINES += ("cluster reconfigure", "cluster remove", "configure delete web --keep-running")
+NEED_MACHINES += ("cluster reconfigure", "cluster add", "cluster remove", "configure delete web --keep-running")
 NEED_PACKAGES = ("ra info ocf:heartbeat:",)
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)

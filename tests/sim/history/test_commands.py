@@ -6,6 +6,7 @@ import pytest
 
 from hashell.outcomes import Table
 from hashell.run import run_line
+from hashelld.wire.client import RecordCommand
 from tests.shell.commands.undo.site import MONITOR, Site, User
 
 
@@ -44,6 +45,13 @@ def test_work_on_machines_is_in_the_log_without_its_secrets() -> None:
     ]
     assert lines[-1].startswith("cleaned up web")
     assert "hunter2" not in repr(site.world.host("n1").disk.content.entries)
+
+
+def test_a_record_with_the_arguments_of_a_program_stays_hidden() -> None:
+    """That is how 0.5.0 has stored it."""
+    root = User(Site(), "root")
+    root.session.client.ask(RecordCommand("cluster run 'echo root:hunter2 | chpasswd'", ":0123:0:p:0:"))
+    assert "hunter2" not in str(logged(root))
 
 
 def test_a_busy_script_neither_hides_a_change_nor_shifts_the_numbers_of_versions() -> None:
