@@ -86,7 +86,11 @@ def fail_back(
 
 
 def foresee_failback(
-    session: Session, resources: Sequence[str], nodes: Sequence[NodeId], view: ClusterView | None = None
+    session: Session,
+    resources: Sequence[str],
+    nodes: Sequence[NodeId],
+    view: ClusterView | None = None,
+    past: Past | None = None,
 ) -> Outcome:
     """What `fail_back` would do; with a `view`, after the cluster has come to rest in that one."""
     _check(session, resources)
@@ -94,7 +98,7 @@ def foresee_failback(
     left = tuple(Delete(one.id) for one in temporary_constraints(start.cib))
     start = replace(start, cib=apply(start.cib, left))
     rested = at_rest(start)
-    way = _way(session, rested, resources, nodes)
+    way = _way(session, rested, resources, nodes, past)
     if not way.going and view is None:
         return _nothing(rested, way, resources, nodes)
     transition, _after = until_idle(start, (lambda idle: with_constraints(idle, way.constraints),))

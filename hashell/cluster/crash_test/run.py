@@ -18,7 +18,9 @@ from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning import whatif
 from hashell.planning.disturbance import disturbing, keeps_failing
+from hashell.planning.forecast.consequences import changed
 from hashell.planning.waiting.wait import settle_stage
+from hashell.session.intent import Intent
 from hashell.session.retry import Clock
 from hashell.session.running import Stage
 from hashell.session.session import Session
@@ -26,11 +28,13 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import containers_of, fencing_devices, template_of
+from hashelld.cib.view import Event
 from hashelld.model.duration import format_duration
-from hashelld.model.ids import NodeId
+from hashelld.model.history import OCF_NOT_RUNNING
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, value_of
-from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, StatusIs
+from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, Cleanup, StatusIs
 
 
 SCENARIOS: Final[dict[str, Scenario]] = {"kill": kill_daemon, "split": split, "fence": fence, "resource": resource}
@@ -62,15 +66,27 @@ def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms
 
 
 def _intend(session: Session, test: str, task: Task, question: str) -> None:
-    """Ask; a dry run tells what would be broken and what is expected, and for a lost node also the plan."""
-    lost = NodeId({"fence": task.target, "split": task.node}.get(test, ""))
-    is_foreseen = lost and session.options.dry_run and not (test == "split" and session.status().quorum.two_node)
+    """Ask; a dry run tells what would be broken and what is expected, with the plan."""
     session.intend(
         f"run the crash test {test}. {question.removesuffix(' Continue?')}",
-        events=(lambda view: whatif.node_failed(view, lost),) if is_foreseen else (),
+        events=_events(session, test, task) if session.options.dry_run else (),
         question=question,
     )
     session.options.tells_effects = False  # The test tells each step itself.
+
+
+def _events(session: Session, test: str, task: Task) -> tuple[Event, ...]:
+    """The fault, and its end. Nobody knows which node of a split pair wins."""
+    if test == "resource":
+        name, status = ResourceId(task.target), session.status()
+        results = (one for view in status.nodes if view.node == task.node for one in view.status.operations)
+        interval_ms = max((one.interval_ms for one in results if without_number(one.resource) == name), default=0)
+        death = whatif.Ended(name, "monitor", interval_ms, task.node, OCF_NOT_RUNNING)
+        return lambda view: whatif.ended(view, death), lambda view: changed(view, Intent(requests=(Cleanup(name),)))
+    if test == "kill" or (test == "split" and session.status().quorum.two_node):
+        return ()
+    lost = NodeId(task.target or task.node)
+    return lambda view: whatif.node_failed(view, lost), lambda view: whatif.node_up(view, lost)
 
 
 def _let_finish(session: Session, test: str, task: Task, clock: Clock) -> Stage:

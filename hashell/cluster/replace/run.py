@@ -31,12 +31,14 @@ from hashell.cluster.ssh.script import Script
 from hashell.configuration.secret_references import references
 from hashell.errors import Refused
 from hashell.outcomes import Message
+from hashell.planning import whatif
 from hashell.planning.heard import heard_nodes
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.procedures import Procedure
 from hashelld.config.tables import SYSTEM_STATE
+from hashelld.model.ids import NodeId
 
 
 _MARK: Final = "/run/hashell-replaced"
@@ -87,6 +89,7 @@ class _Replacement:
             f"give it {CONFIG_NAME}, the cluster key and the secrets of {self._plan.own}",
             *self._steps.examine_sbd(self._member),
             f"enable and start hashelld there, and wait until it has joined as {node}",
+            events=(lambda view: whatif.node_up(view, NodeId(node)),),
             question=f"Make the machine at {self._way} the new {node}? The old one has to stay off.",
         )
         run.turn(node)

@@ -62,8 +62,10 @@ def with_turn(record: RollingRecord, snapshot: RollingSnapshot, node: str) -> Ro
     )
 
 
-def rehearse(record: RollingRecord, snapshot: RollingSnapshot, own: str) -> Iterator[tuple[Turn, tuple[Obstacle, ...]]]:
-    """Each turn that is left, if every action succeeds, and what would speak against it."""
+def rehearse(
+    record: RollingRecord, snapshot: RollingSnapshot, own: str
+) -> Iterator[tuple[Turn, tuple[Obstacle, ...], RollingSnapshot]]:
+    """Each turn that is left, if every action succeeds; what would speak against it; and the cluster after it."""
     scored = scored_by_agents(snapshot.view)
     while node := next_node(record, snapshot, own):
         record = record if record.node else with_turn(record, snapshot, node)
@@ -77,7 +79,7 @@ def rehearse(record: RollingRecord, snapshot: RollingSnapshot, own: str) -> Iter
         back = snapshot.with_standby(node, is_on=record.keeps_standby)
         snapshot = _with_scores(RollingSnapshot(snapshot.status, back.after), node, scored)
         stays = snapshot.has_flag(node, STANDBY)
-        yield Turn(node=node, before=before, after=back.planned.changes, stays_in_standby=stays), obstacles
+        yield Turn(node=node, before=before, after=back.planned.changes, stays_in_standby=stays), obstacles, snapshot
         record = record.after_turn()
 
 

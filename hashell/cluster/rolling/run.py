@@ -68,6 +68,8 @@ class RollingPlan(msgspec.Struct, frozen=True, kw_only=True):
     turns: tuple[Turn, ...]
     excused: frozenset[Obstacle]
     warnings: tuple[str, ...]
+    before: RollingSnapshot
+    after: RollingSnapshot
 
 
 class Run:
@@ -99,10 +101,9 @@ class Run:
                 snapshot = store.wait_idle("waiting for the cluster", lambda _: "", min(BUSY_MS, store.within_ms))
             except TimedOut as late:
                 raise Refused(f"Nothing was done, {late}. See: status") from None
-        turns, excused = self._checked(record, snapshot)
-        return RollingPlan(
-            record=record, turns=turns, excused=excused, warnings=self._warnings(record, snapshot, begun, excused)
-        )
+        turns, excused, after = self._checked(record, snapshot)
+        warnings = self._warnings(record, snapshot, begun, excused)
+        return RollingPlan(record=record, turns=turns, excused=excused, warnings=warnings, before=snapshot, after=after)
 
     def _taken(self, record: RollingRecord, snapshot: RollingSnapshot) -> str:
         """Who carries the run out, as a sentence; empty if nobody does."""
@@ -159,16 +160,17 @@ class Run:
 
     def _checked(
         self, record: RollingRecord, snapshot: RollingSnapshot
-    ) -> tuple[tuple[Turn, ...], frozenset[Obstacle]]:
-        """The turns, and the damage that is accepted. A node that is on its way back is never held up."""
+    ) -> tuple[tuple[Turn, ...], frozenset[Obstacle], RollingSnapshot]:
+        """The turns, the accepted damage, and the cluster at the end. A node on its way back is never held up."""
         is_forced, own = self._session.options.force, self._hosts.own
         found = list(snapshot.troubles(record.failing, record.node))
         damage = (one for one in snapshot.troubles(record.failing) if one.kind is Kind.DAMAGE)
         excused = frozenset(one for one in damage if is_forced or _is_past(one, record))
-        turns = []
+        turns, end = [], snapshot
         with self._session.progress.waiting("planning the turn of each node"):
-            for turn, obstacles in rehearse(record, snapshot, own):
+            for turn, obstacles, after in rehearse(record, snapshot, own):
                 turns.append(turn)
+                end = after
                 found += obstacles
         for node in (turn.node for turn in turns if turn.node in record.unpatched):
             with self._session.progress.waiting(f"trying ssh to {node}"):
@@ -180,7 +182,7 @@ class Run:
             if all(one.kind in (Kind.DAMAGE, Kind.LOSS) for one in left):
                 lines.append("Use --force to do it anyway.")
             raise Refused("\n  ".join(lines))
-        return tuple(turns), excused | {one for one in found if one.kind is Kind.LOSS and is_forced}
+        return tuple(turns), excused | {one for one in found if one.kind is Kind.LOSS and is_forced}, end
 
     def _warnings(
         self,

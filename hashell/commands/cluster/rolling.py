@@ -10,7 +10,7 @@ from hashell.client.demo_client import DemoClient
 from hashell.configuration.gate.sentences import actions
 from hashell.grammar.kinds import DryRun, NodeRef, flag, program, span
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Change, Message, Outcome, Planned
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.start import load_all_code
@@ -101,13 +101,29 @@ def foreseen(session: Session, plan: RollingPlan) -> Message:
         back = "it stays in standby" if turn.stays_in_standby else actions(turn.after, groups) or "nothing moves"
         lines += [f"{number}. {turn.node}", f"   before: {actions(turn.before, groups) or 'nothing moves'}"]
         lines.append(f"   after:  {back}")
+    home = _way_home(session, plan) if record.fails_back else ()
     if record.fails_back:
-        lines.append("Then the resources would go back to their home nodes.")
+        lines.append(f"Back home: {actions(home, groups) or 'nothing moves'}")
     data: dict[str, object] = {
         "state": "planned",
         "changed": False,
         "done": record.done,
         "turns": plan.turns,
+        "back_home": home,
         "rebooted": record.reboots,
     }
     return Message(text="\n".join(lines), data=data, warnings=plan.warnings)
+
+
+def _way_home(session: Session, plan: RollingPlan) -> tuple[Change, ...]:
+    """The failback at the end. The cluster will then also remember the moves of the run."""
+    from hashell.cluster.rolling.outages import past_of, places_of
+    from hashell.configuration.failback import foresee_failback
+    from hashell.planning.failback.failovers import Past, read_past
+
+    record = plan.record
+    known = Past() if record.homes else read_past(session.client, plan.before.status, plan.before.cib)
+    moved = past_of(replace(record, homes=record.homes or places_of(plan.before)), plan.after) or Past()
+    past = replace(known, incidents=(*(known.incidents or ()), *(moved.incidents or ())))
+    planned = foresee_failback(session, (), (), plan.after.view, past)
+    return planned.changes if isinstance(planned, Planned) else ()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Annotated, Final
 
 from msgspec.structs import replace
@@ -23,7 +24,6 @@ from hashell.planning.failback.failovers import read_past
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
-from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
@@ -43,6 +43,7 @@ _WANTS: Final = {
     ("maintenance", False): Want.NODE_MANAGED,
 }
 """The goal of switching an attribute on or off. Nothing can hinder a maintenance."""
+_BRIDGE_MS: Final = 60_000
 
 
 @command(
@@ -91,9 +92,8 @@ def node_online(
 
 
 def _end_of_standby(session: Session, asked: LifetimeRequest) -> Intent:
-    cib = session.applied().cib
     return Intent(
-        edits=tuple(edit for node in asked.nodes for edit in _edits(session, cib, node, asked, "standby", "on")),
+        edits=_edits(session, asked, "standby", "on"),
         requests=tuple(SetAttribute(node=node, name="standby") for node in _passing(session, asked, "standby")),
     )
 
@@ -200,18 +200,20 @@ def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, tol
     passing = _passing(session, asked, name)
     session.running.touched |= set(asked.nodes)
     if asked.until_reboot:
-        return _set_passing(session, asked.nodes, name, value, text)
-    cib = session.applied().cib
-    edits = tuple(edit for node in asked.nodes for edit in _edits(session, cib, node, asked, name, value))
+        requests = tuple(SetAttribute(node=node, name=name, value=value) for node in asked.nodes)
+        session.intend(requests=requests)
+        bridged = _set_together(session, requests, value)
+        session.commit(tuple(Put(replace(one, attributes=without_timed(one.attributes, name))) for one in bridged))
+        return Message(text=text, data={"changed": True})
+    edits = _edits(session, asked, name, value)
     if want is Want.NODE_MANAGED and not (passing or edits):  # The user may have meant to end a standby.
         session.running.goals += tuple(Goal(Want.NODE_USABLE, node=node, is_optional=True) for node in asked.nodes)
-    if passing and not edits:
-        return _set_passing(session, passing, name, None, text)
     if passing:
         requests = tuple(SetAttribute(node=node, name=name) for node in passing)
         session.intend(edits=edits, requests=requests)
-        for request in requests:
-            session.expect(request, Done)
+        _set_together(session, requests, value)
+        if not (edits := _edits(session, asked, name, value)):
+            return Message(text=text, data={"changed": True})
     return carry_out(session, edits, text, wait=wait)
 
 
@@ -232,13 +234,26 @@ def _goals(session: Session, asked: LifetimeRequest, name: str, want: Want) -> t
     return tuple(Goal(want, node=node, is_optional=node not in concerned) for node in asked.nodes)
 
 
-def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Message:
-    """Set a transient attribute, or (None) delete it."""
-    requests = tuple(SetAttribute(node=node, name=name, value=value) for node in nodes)
-    session.intend(requests=requests)
+def _set_together(session: Session, requests: tuple[SetAttribute, ...], value: str) -> list[Node]:
+    """Set or delete a transient attribute, and return the nodes that have got a timed value as a bridge.
+
+    The nodes take such requests one by one, and resources would move to those that are late. So one commit gives all
+    the value first, and the caller's next commit removes it. If the shell is killed, it soon ends by itself.
+    """
+    name, nodes, bridged = requests[0].name, {one.node for one in requests}, set[NodeId]()
+    if len(nodes) > 1 and session.client.has_cluster:
+        plain = (one for one in session.applied().cib.nodes if one.attributes == without_timed(one.attributes, name))
+        end = end_of(session, _BRIDGE_MS)
+        timed = [
+            replace(one, attributes=with_timed(one.attributes, name, value, end)) for one in plain if one.id in nodes
+        ]
+        with suppress(Refused):  # Access rights may allow only the transient attribute.
+            session.commit(tuple(map(Put, timed)))
+            bridged = {one.id for one in timed}
     for request in requests:
         session.expect(request, Done)
-    return Message(text=text, data={"changed": True})
+    session.forget()
+    return [one for one in session.applied().cib.nodes if one.id in bridged]
 
 
 def _passing(session: Session, asked: LifetimeRequest, name: str) -> tuple[NodeId, ...]:
@@ -247,7 +262,12 @@ def _passing(session: Session, asked: LifetimeRequest, name: str) -> tuple[NodeI
     return () if asked.until_reboot else tuple(node for node in asked.nodes if name in views.get(node, {}))
 
 
-def _edits(session: Session, cib: Cib, node: NodeId, asked: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
+def _edits(session: Session, asked: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
+    return tuple(edit for node in asked.nodes for edit in _edits_of(session, node, asked, name, value))
+
+
+def _edits_of(session: Session, node: NodeId, asked: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
+    cib = session.applied().cib
     found = cib.node(node) or Node(id=node)
     sets = without_timed(found.attributes, name)
     if asked.is_on is False:

@@ -15,7 +15,7 @@ from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ID_LENGTH_MAX, ResourceId, is_id
 from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import Request, StatusIs
 
 
 def _no_view() -> ClusterView:
@@ -84,6 +84,8 @@ class Changed(msgspec.Struct, frozen=True):
     """It comes from an earlier copy of the configuration: what agents have written since stays as it is."""
     expected: Mapping[str, bool] = {}
     """Resources that have to run, or not to run, after --wait."""
+    stops_first: tuple[str, ...] = ()
+    """For a dry run: the resources that the real one stops before the change."""
 
 
 class Own(msgspec.Struct, frozen=True):
@@ -94,6 +96,8 @@ class Own(msgspec.Struct, frozen=True):
     """What follows when they have succeeded; it gets the configuration as it is then."""
     otherwise: str = ""
     """What is said below the error if they fail."""
+    requests: tuple[Request, ...] = ()
+    """What several commands send, so that a dry run shows them as a whole."""
 
 
 class Shown(msgspec.Struct, frozen=True):

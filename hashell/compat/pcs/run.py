@@ -25,7 +25,7 @@ from hashell.configuration.agents import meaning_of, perform
 from hashell.configuration.changes import with_agents_values, with_left_behind
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
-from hashell.configuration.objects import settle
+from hashell.configuration.objects import settle, with_meta
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Unreachable
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
@@ -35,7 +35,8 @@ from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import EditRefused
+from hashelld.cib.edit import EditRefused, apply
+from hashelld.cib.restarts import TARGET_ROLE
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NO_VERSION
 from hashelld.model.resource import Agent
@@ -211,7 +212,7 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
         changed = Changed(cib, (*changed.notes, *notes))
     if not job.is_file:
         cib, notes = with_left_behind(session, job.cib, changed.cib)
-        changed = Changed(cib, (*changed.notes, *notes))
+        changed = replace(changed, cib=cib, notes=(*changed.notes, *notes))
     edits = difference(job.cib, changed.cib)
     if not edits:
         return Message(text="", data={"changed": False}, notes=changed.notes)
@@ -222,6 +223,12 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
         raise PcsRefused(f"Unable to update cib\n{refusal}", problems=refusal.problems) from None
     own = commands(job.cib, changed.cib, job.agents)
     session.options = replace(session.options, force=True)
+    if changed.stops_first and session.client.has_cluster:
+        stop = tuple(edit for name in changed.stops_first for edit in with_meta(job.cib, name, TARGET_ROLE, "Stopped"))
+        stopped = apply(job.cib, stop)
+        session.intend(
+            edits=edits, events=(lambda view: replace(view, cib=stopped), lambda view: replace(view, cib=changed.cib))
+        )
     settled = session.commit(edits)
     more = (settled.warning,) if settled.warning else ()
     return Message(
@@ -236,6 +243,8 @@ def _run_own(session: Session, own: Own) -> Outcome:
     """Run commands of hashell; the last one's answer is the answer."""
     lines = [join(list(command)) for command in own.commands]
     ran = Ran()
+    if own.requests and session.options.dry_run:
+        session.intend(requests=own.requests)
     for line in lines:
         try:
             ran = run_line(session, line)

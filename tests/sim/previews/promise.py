@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from hashell.cluster.rolling.order import Turn
-from hashell.outcomes import Change, Message, Outcome, Planned
+from hashell.outcomes import Change, Listing, Message, Outcome, Planned
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import without_number
 
@@ -56,6 +56,8 @@ def promised(preview: Outcome | None) -> list[Deed]:
     if isinstance(preview, Planned):
         return list(_of_plan(preview))
     data = preview.data if isinstance(preview, Message) else {}
+    if isinstance(preview, Listing) and preview.told:
+        data = {"actions": preview.told.removeprefix("The cluster would: ").partition(".")[0].split("; ")}
     return [deed for change in _changes_in(data) for deed in _of_change(change)]
 
 
@@ -73,6 +75,7 @@ def _of_plan(plan: Planned) -> Iterator[Deed]:
 def _changes_in(data: dict[str, Any]) -> Iterator[Change]:
     for turn in msgspec.convert(msgspec.to_builtins(data.get("turns", ())), list[Turn]):
         yield from (*turn.before, *turn.after)
+    yield from msgspec.convert(msgspec.to_builtins(data.get("back_home", ())), list[Change])
     for sentence in data.get("actions", ()):
         parts = _SENTENCE.fullmatch(sentence).groupdict()
         yield Change(**{**parts, "nodes": tuple(parts["nodes"].split(", "))})

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class Row(NamedTuple):
-    """`before` runs in the same session, and the cluster settles after each line. A row that names n3 skips the pair."""
+    """`before` runs in the same session, each line on a settled cluster. A row that names n3 skips the pair."""
 
     line: str
     before: tuple[str, ...] = ()
@@ -35,7 +35,7 @@ _FULL = ("configure property placement-strategy=utilization", "node utilization 
 _SAVED = ("configure save {folder}/saved.crm", "resource ban shop n2", "resource stop lone")
 _DRAFT = ("configure", "set web.port 81", "location away lone -inf: n2")
 _SHADOW = ("cib new trial", "resource ban shop n2", "resource start idle")
-_OFF = "!cut n2"
+_OFF = "unplug n2"
 
 RESOURCES = (
     acts("resource start idle"),
@@ -92,20 +92,20 @@ RESOURCES = (
     acts("resource manage shop", "resource unmanage shop", "node standby n2"),
     rests("resource maintenance dbs on"),
     acts("resource maintenance shop off", "resource maintenance shop on", "resource param web set port 81"),
-    acts("resource meta shop set resource-stickiness 0"),
+    acts("resource meta vm set resource-stickiness 0"),
     acts("resource meta caches set clone-max 1"),
     acts("resource param web set port 81"),
     acts("resource param db set size 1 --force"),
     acts("resource secret web stash port"),
-    acts("resource secret web set port 81", "resource secret web stash port"),
+    rests("resource secret web set port 81", "resource secret web stash port"),
     acts("resource secret web unstash port", "resource secret web stash port"),
     acts("resource utilization web set cpu 1", *_FULL),
-    acts("resource trace web"),
+    rests("resource trace web"),
     rests("resource trace web monitor"),
-    acts("resource untrace web", "resource trace web"),
+    rests("resource untrace web", "resource trace web"),
     acts("resource failback shop auto"),
     acts("resource failback shop"),
-    acts("resource release dbs n2", "resource meta dbs set hold-lost-primary true", "node fence n2"),
+    rests("resource release dbs n2", "resource meta dbs set hold-lost-primary true", "node fence n2"),
     acts("failback"),
     acts("failback shop"),
     acts("failback --node n1"),
@@ -133,6 +133,7 @@ NODES = (
     acts("node online n2", "node standby n2"),
     acts("node online --all", "node standby --all"),
     acts("node online --all", "node standby --all for reboot"),
+    acts("node standby --all for reboot", "node standby n1 for 1h"),
     acts("node online --all", "node standby n2 for reboot", "node standby --all"),
     acts("node online n2 --failback", "node standby n2"),
     acts("node online n1 --failback", "node standby n1"),
@@ -143,7 +144,9 @@ NODES = (
     acts("node attribute n2 set rack 1", _RACK),
     acts("node status-attr n2 set rack 1", _RACK),
     acts("node status-attr n1 set master-db 100000"),
-    acts("node utilization n2 set cpu 0", *_FULL, "node utilization n2 set cpu 4", "resource utilization web set cpu 1"),
+    acts(
+        "node utilization n2 set cpu 0", *_FULL, "node utilization n2 set cpu 4", "resource utilization web set cpu 1"
+    ),
     acts("node fence n2"),
     acts("node fence n3 --off"),
     acts("node clearstate n2", "stonith disable fencing --force", _OFF),
@@ -171,7 +174,7 @@ CLUSTER = (
     rests("cluster stop --all", "maintenance on"),
     acts("cluster start n2", "cluster stop n2"),
     acts("cluster start n2 n3", "cluster stop n2", "cluster stop n3"),
-    acts("cluster start --all", "cluster stop --all"),
+    acts("cluster start --all", "cluster stop n2"),
     acts("cluster restart n2"),
     acts("cluster restart n2 n3"),
     acts("cluster restart --all"),
@@ -185,7 +188,7 @@ CLUSTER = (
     acts("cluster rolling true n2"),
     acts("cluster rolling true --failback"),
     rests("cluster crash-test kill"),
-    acts("cluster crash-test split"),
+    acts("cluster crash-test split", "configure property stonith-enabled=false", "resource move lone n3"),
     acts("cluster crash-test fence n2"),
     acts("cluster crash-test resource web", "resource move shop n1"),
     acts("cluster ticket revoke site", *_TICKET),
@@ -202,7 +205,7 @@ CONFIGURATION = (
     acts("constraint ticket add site dbs loss-policy=demote"),
     acts("constraint delete l", "configure location l caches -inf: n1"),
     acts("configure primitive new ocf:test:Dummy"),
-    acts("configure group both lone idle meta target-role=Started"),
+    acts("configure group both idle lone"),
     acts("configure group both vm lone", "resource move vm n1"),
     acts("configure clone lones lone"),
     acts("configure promotable lones lone --force"),
@@ -215,7 +218,7 @@ CONFIGURATION = (
     acts("configure property stop-all-resources=true"),
     acts("configure property symmetric-cluster=false"),
     acts("configure rsc_defaults resource-stickiness=0"),
-    rests("configure op_defaults timeout=60s"),
+    rests("configure op_defaults timeout=60s --force"),
     rests("configure monitor lone 10s"),
     rests("configure default-timeouts web"),
     rests("configure rsc_template t ocf:test:Dummy"),
@@ -231,9 +234,9 @@ CONFIGURATION = (
     acts("configure unset idle.meta.target-role"),
     acts("configure filter 81"),
     acts("configure modgroup shop add lone", "resource move lone n1"),
-    acts("configure modgroup shop add lone before disk"),
+    acts("configure modgroup shop add idle before web"),
     rests("configure modgroup shop remove disk"),
-    rests("configure ungroup shop"),
+    rests("configure ungroup shop --cascade"),
     acts("configure rename web www"),
     rests("configure rename shop market"),
     rests("configure rename dbs databases"),
@@ -241,9 +244,9 @@ CONFIGURATION = (
     acts("configure delete disk --cascade"),
     acts("configure delete shop --cascade"),
     acts("configure delete caches --cascade"),
-    acts("configure delete dbs --cascade"),
+    acts("configure delete db --cascade"),
     rests("configure delete proxy-with-shop"),
-    acts("configure erase"),
+    acts("configure erase", "configure property stonith-enabled=false"),
     rests("configure upgrade"),
     rests("configure rsctest spare", _SPARE),
     acts("configure rollback -2", "resource stop shop"),
@@ -252,9 +255,17 @@ CONFIGURATION = (
     acts("configure load update {folder}/new.crm"),
     acts("configure apply {folder}/new.crm"),
     acts("apply {folder}/new.crm"),
-    acts("apply {folder}/saved.crm --prune --force", *_SAVED),
+    acts(
+        "apply {folder}/saved.crm --prune --force",
+        _SAVED[0],
+        "configure location l lone -inf: n2",
+        "configure set web.port 81",
+    ),
     acts("script run new"),
     acts("configure commit", *_DRAFT),
+    acts("configure commit", *_DRAFT, "configure undo"),
+    acts("configure commit", *_DRAFT, "configure undo", "configure redo", "configure merge"),
+    rests("configure commit", *_DRAFT, "configure refresh"),
     acts("cib commit", *_SHADOW),
 )
 
@@ -286,7 +297,35 @@ PCS = (
     rests("pcs quorum update wait_for_all=1 last_man_standing=1"),
 )
 
-ROWS = (*RESOURCES, *NODES, *CLUSTER, *CONFIGURATION, *PCS)
+_PREFERENCES = (
+    "editor vi",
+    "pager more",
+    "output color",
+    "wait off",
+    "sort-elements off",
+    "user admin",
+    "set theme default",
+)
+ASIDE = (
+    rests("acknowledge"),
+    rests("report {folder}/report.tar.gz"),
+    rests("simulate --node-fail n2 --graph {folder}/plan.dot"),
+    rests("configure graph {folder}/graph.dot"),
+    rests("configure save {folder}/saved.crm"),
+    rests("cluster qdisk create {folder}/qdisk --nodes 2"),
+    rests("cib new trial"),
+    rests("cib use", *_SHADOW),
+    rests("cib reset", *_SHADOW),
+    rests("cib delete trial", *_SHADOW, "cib use"),
+    rests("cib export {folder}/cib.xml"),
+    rests("cib import {folder}/new.crm trial"),
+    rests("tools install {folder}/bin"),
+    rests("tools remove {folder}/bin", "tools install {folder}/bin"),
+    *(rests(f"options {words}") for words in (*_PREFERENCES, "save", "reset")),
+)
+"""They do not concern what the cluster runs."""
+
+ROWS = (*RESOURCES, *NODES, *CLUSTER, *CONFIGURATION, *PCS, *ASIDE)
 
 ON_SERVERS = {
     "cluster init": "init",
@@ -300,3 +339,18 @@ ON_SERVERS = {
     "cluster restore": "backup-restore",
 }
 """Lines that need servers, with their names in `tests/procedures/`. Its `test_previews.py` walks them."""
+
+WITHOUT_ROW = {
+    **dict.fromkeys(
+        ("configure undo", "configure redo", "configure refresh", "configure merge", "configure resume"),
+        "It changes only the draft. Its preview is that of `configure commit`.",
+    ),
+    "configure edit": "It needs an editor, and commits the text as `configure filter` does.",
+    "configure bundle": "hashelld runs no bundles.",
+    "cluster join": "It writes the files of a machine whose daemon does not run.",
+    "cluster import": "It acts on another cluster manager: see tests/pacemaker/ and tests/e2e/imports/.",
+    "cluster export": "It acts on another cluster manager: see tests/pacemaker/.",
+    "resource rebuild": "It needs PostgreSQL: see tests/databases/postgresql/test_rebuild.py.",
+    "demo": "It acts on a cluster of its own.",
+    "web": "It only runs other commands.",
+}

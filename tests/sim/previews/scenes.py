@@ -18,10 +18,10 @@ from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
-from hashelld.model.agents.metadata import Metadata
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.agents.metadata import AdvisedAction, Metadata
+from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
-from hashelld.wire.client import Answer, Request
+from hashelld.wire.client import Answer, ChangeQuorum, Request
 from tests.shell.memory import TestAgents
 from tests.sim.faults.settings import NO_FAULTS
 from tests.sim.machines.agents import Process
@@ -33,8 +33,8 @@ from tests.sim.waits.machines import WITHIN_MS, Client, Shell
 from tests.sim.world import SimWorld
 
 
-QUIET_MS = 3_000
-"""A cluster has settled if it is idle, and no agent has been called for so long."""
+QUIET_MS = 2_500
+"""Longer than any simulated agent takes."""
 DEVICES = ("fencing", "spare")
 SERVICES = """
 primitive store ocf:test:Dummy
@@ -60,15 +60,14 @@ colocation vip-with-primary inf: vip dbs:Promoted
 """
 _HOMES = "location shop-home shop 10: n1\nlocation vm-home vm 10: n1\n"
 _STICKY = "rsc_defaults resource-stickiness=1000\n"
-_SCORES = "location dbs-{node} dbs role=Promoted {score}: {node}\n"
 
 
 class Scene(NamedTuple):
     nodes: int
     more: str
     """What it has in its configuration beside the services."""
-    database: str = "Dummy"
-    """Constraints decide where `Dummy` is promoted. `Stateful` sets scores itself, which a stop deletes."""
+    database: str = "Scored"
+    """The promotion scores of `Scored` are in the configuration. `Stateful` sets its own, which a stop deletes."""
     seed: int = 1
 
 
@@ -89,29 +88,25 @@ class World(SimWorld):
         super().__init__(scene.nodes, scene.seed, NO_FAULTS)
         self.deeds: list[Deed] = []
         self.cloned |= {"db", "cache"}
-        self._called_ms: Millis = 0
 
     def runs(self, machine: NodeId, process: Process) -> None:
         super().runs(machine, process)
         if process.operation in OPERATIONS:
-            self._note(Deed(process.operation, process.instance, machine))
+            self.deeds.append(Deed(process.operation, process.instance, machine))
 
     def fence_begins(self, machine: NodeId, target: NodeId, action: str) -> None:
         super().fence_begins(machine, target, action)
-        self._note(Deed("fence", "", target))
+        self.deeds.append(Deed("fence", "", target))
 
     def settle(self) -> None:
-        self._called_ms = self.timeline.now
-        self.until(self._has_settled, 120_000, "the cluster settles")
-
-    def _note(self, deed: Deed) -> None:
-        self.deeds.append(deed)
-        self._called_ms = self.timeline.now
-
-    def _has_settled(self) -> bool:
-        if self.timeline.now < self._called_ms + QUIET_MS:
-            return False
-        return all(status_of(self, dc).phase == "idle" for dc in self.dcs())
+        """Let time pass until no agent has been called for a while."""
+        for _turn in range(100):
+            count = len(self.deeds)
+            self.run(QUIET_MS)
+            if len(self.deeds) == count:
+                assert all(not status_of(self, dc).in_flight for dc in self.dcs())
+                return
+        raise AssertionError(f"the cluster does not settle: {self.deeds[-10:]}")
 
 
 class Socket(Client):
@@ -120,23 +115,34 @@ class Socket(Client):
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         if self._world.host(self._node).daemon is None:
             raise Unreachable(f"hashelld does not run on {self._node}")
+        if isinstance(request, ChangeQuorum):
+            return self._world.answer(self._node, request, timeout_ms)
         return super().ask(request, timeout_ms)
 
 
 class Agents(TestAgents):
     def metadata(self, agent: Agent | str) -> Metadata | None:
-        return super().metadata(str(agent).replace("Stateful", "Dummy"))
+        if str(agent).endswith(("Scored", "Stateful")):
+            return Metadata(agent="Stateful", actions=(AdvisedAction(name="promote"), AdvisedAction(name="demote")))
+        return super().metadata(agent)
 
 
 class Administrator(Shell):
-    """A shell that also gives the previews of the commands that are called with the simulator's ports."""
+    """A shell that also gives the previews of the commands that are called with the simulator's ports.
+
+    The line `unplug NODE` cuts the power of a machine.
+    """
 
     def __init__(self, world: World, folder: Path) -> None:
         super().__init__(world, Socket(world, NodeId("n1")), folder)
+        self._world = world
         self.session._agents = Agents()
+        self.session.probes.filters["81"] = lambda text: text.replace("80", "81")
 
     def _run(self, line: str) -> Outcome | None:
         match line.split():
+            case ["unplug", node]:
+                return self._world.host(node).power_cut()
             case ["cluster", "rolling", patch, *words]:
                 nodes = tuple(word for word in words if not word.startswith("--"))
                 request = RollingRequest(line=patch, nodes=nodes, fails_back="--failback" in words, within_ms=WITHIN_MS)
@@ -158,9 +164,9 @@ def world_of(name: str) -> World:
     others = [node for node in world.names if node != "n2"]
     text = SERVICES.format(database=scene.database) + scene.more
     text += f"primitive fencing stonith:fence_sim params pcmk_host_list={','.join(world.names)}\n"
-    text += "".join(f"node {node} attributes standby=on\n" for node in others)
-    if scene.database == "Dummy":
-        text += "".join(_SCORES.format(node=node, score=20 - at) for at, node in enumerate(world.names))
+    for at, node in enumerate(world.names):
+        score = f"master-db={20 - at}" if scene.database == "Scored" else ""
+        text += f"node {node} attributes standby={'on' if node in others else 'off'} {score}\n"
     world.committed("n1", *map(Put, read_cib(text)[0].objects))
     world.settle()
     session = Session(Socket(world, NodeId("n1")), Options(yes=True), agents=TestAgents())

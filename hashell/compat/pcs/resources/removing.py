@@ -113,9 +113,11 @@ def delete(job: Job) -> Reply:
     What runs is stopped first: without its configuration, the cluster would not know in which order to stop it.
     """
     deleted = _deleted(job)
-    if not job.is_live or job.is_forced or job.has("--no-stop"):
+    if job.is_file or job.is_forced or job.has("--no-stop"):
         return deleted
     running = _running(job)
+    if not job.is_live:
+        return Changed(deleted.cib, stops_first=tuple(running))
     advice = f"Unable to stop: {', '.join(running)} before deleting (re-run with --force to force deletion)"
     return Own((("resource", "stop", *running, "--wait"),), then=_deleted, otherwise=advice) if running else deleted
 
