@@ -7,7 +7,7 @@ from collections.abc import Collection, Sequence
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import is_device, is_promotable, members_of
+from hashelld.cib.resources import fencing_devices, is_device, is_promotable, members_of
 from hashelld.cib.view import ClusterView, Event
 from hashelld.forecast.course import Course, Placement, essence_of
 from hashelld.forecast.rounds import transitions_until_idle
@@ -33,8 +33,11 @@ def course_of(
 
     The first event comes with the change. Resources that the user stops or demotes by name do not count as lost.
     """
+    hoped = status
+    if status is not None and _devices(before.cib) != _devices(changed.cib):  # A fencing that failed may now succeed.
+        hoped = replace(status, fenced=tuple(one for one in status.fenced if one.ok))
     transitions, after = transitions_until_idle(
-        events[0](changed) if events else changed, events[1:], planner.plan, status
+        events[0](changed) if events else changed, events[1:], planner.plan, hoped
     )
     was, placement = active_of(planner.observed(before)), active_of(planner.observed(after))
     nowhere, unpromoted = _lost(was, placement)
@@ -55,6 +58,10 @@ def course_of(
 def active_of(situation: Situation) -> Placement:
     """What is active in a situation whose histories were read, sorted."""
     return tuple((one.resource, one.node, one.role) for one in active_in(situation))
+
+
+def _devices(cib: Cib) -> list[object]:
+    return [cib.find(name) for name in fencing_devices(cib)]
 
 
 def _lost(before: Placement, after: Placement) -> tuple[tuple[str, ...], tuple[str, ...]]:

@@ -308,7 +308,6 @@ _PREFERENCES = (
 )
 ASIDE = (
     rests("acknowledge"),
-    rests("report {folder}/report.tar.gz"),
     rests("simulate --node-fail n2 --graph {folder}/plan.dot"),
     rests("configure graph {folder}/graph.dot"),
     rests("configure save {folder}/saved.crm"),
@@ -351,6 +350,7 @@ WITHOUT_ROW = {
     "cluster import": "It acts on another cluster manager: see tests/pacemaker/ and tests/e2e/imports/.",
     "cluster export": "It acts on another cluster manager: see tests/pacemaker/.",
     "resource rebuild": "It needs PostgreSQL: see tests/databases/postgresql/test_rebuild.py.",
+    "report": "It only reads the cluster, and needs the logs of real daemons.",
     "demo": "It acts on a cluster of its own.",
     "web": "It only runs other commands.",
 }
