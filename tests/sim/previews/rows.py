@@ -36,6 +36,7 @@ _SAVED = ("configure save {folder}/saved.crm", "resource ban shop n2", "resource
 _DRAFT = ("configure", "set web.port 81", "location away lone -inf: n2")
 _SHADOW = ("cib new trial", "resource ban shop n2", "resource start idle")
 _OFF = "unplug n2"
+_NO_PAIR = "node show n3"
 
 RESOURCES = (
     acts("resource start idle"),
@@ -159,7 +160,7 @@ NODES = (
     rests("stonith update fencing pcmk_delay_max=1s --force"),
     rests("stonith disable spare", _SPARE),
     rests("stonith enable spare", _SPARE, "stonith disable spare"),
-    acts("stonith enable fencing", "stonith disable fencing --force", _OFF),
+    acts("stonith enable fencing", _NO_PAIR, "stonith disable fencing --force", _OFF),
     rests("stonith delete spare", _SPARE),
     rests("stonith level add 1 n2 fencing"),
     rests("stonith cleanup"),
@@ -188,7 +189,7 @@ CLUSTER = (
     acts("cluster rolling true n2"),
     acts("cluster rolling true --failback"),
     rests("cluster crash-test kill"),
-    acts("cluster crash-test split", "configure property stonith-enabled=false", "resource move lone n3"),
+    acts("cluster crash-test split", "configure property stonith-enabled=false", _NO_PAIR),
     acts("cluster crash-test fence n2"),
     acts("cluster crash-test resource web", "resource move shop n1"),
     acts("cluster ticket revoke site", *_TICKET),
@@ -294,7 +295,7 @@ PCS = (
     acts("pcs node standby --all"),
     acts("pcs stonith fence n2"),
     acts("pcs cluster stop --all"),
-    rests("pcs quorum update wait_for_all=1 last_man_standing=1"),
+    rests("pcs quorum update wait_for_all=1 last_man_standing=1", _NO_PAIR),
 )
 
 _PREFERENCES = (

@@ -69,6 +69,7 @@ def test_the_agents_do_what_the_preview_said(scene: str, row: Row, recipes: Path
     preview = shell.run(f"{row.line} --dry-run")
     assert world.deeds == []
     shell.run(row.line)
+    world.run(30_000 if "node power" in row.line else 0)  # The survivor of a pair waits before it fences.
     world.settle()
 
     told, done = [one for one in promised(preview) if one.resource not in DEVICES], world.deeds
