@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping
-from functools import reduce
+from functools import partial, reduce
 from pathlib import Path
 from typing import Final
 
@@ -33,6 +33,7 @@ from hashell.configuration.connections import as_nodes
 from hashell.errors import Refused, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
+from hashell.planning import whatif
 from hashell.planning.heard import heard_nodes
 from hashell.refusals import refuse
 from hashell.session.retry import Clock
@@ -202,6 +203,7 @@ class _Addition:
             f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources keep running",
             f"give {names} that file, the cluster key and the secrets, and enable and start hashelld there",
             edits=self._edits()[0],
+            events=tuple(partial(whatif.node_up, node=NodeId(member.name)) for member in new),
         )
         facts = self._examine(new)
         with run.first_turn(new[0].name):

@@ -7,7 +7,9 @@ from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.resources import members_of, outermost_of
 from hashelld.model.duration import parse_duration
-from hashelld.model.ids import NodeId, without_number
+from hashelld.model.history import fail_count_name
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.wire.client import Cleanup, Request, SetAttribute
 
 
 def _read(job: Job) -> tuple[str, dict[str, str]]:
@@ -35,31 +37,31 @@ def cleanup(job: Job) -> Reply:
     interval_ms = parse_duration(interval) if interval else None
     if interval and interval_ms is None:
         raise PcsRefused(f"'{interval}' is not a valid interval value, use a duration such as 10s")
-    commands = _of_operation(job, resource, node, operation, interval_ms)
-    return Own(commands) if commands else Changed(job.cib)
+    return _of_operation(job, resource, node, operation, interval_ms)
 
 
-def _of_operation(
-    job: Job, resource: str, node: str, operation: str, interval_ms: int | None
-) -> tuple[tuple[str, ...], ...]:
+def _of_operation(job: Job, resource: str, node: str, operation: str, interval_ms: int | None) -> Reply:
     """A resource with no other failures is cleaned up. Otherwise only the count of this operation is cleared."""
     meant = (resource, *members_of(job.cib, resource))
-    failed: dict[tuple[str, str], set[tuple[str, int]]] = {}
+    failed: dict[tuple[str, NodeId], set[tuple[str, int]]] = {}
     for view in job.view().nodes:
         if node not in ("", view.node):
             continue
         for one in view.status.failures:
             failed.setdefault((without_number(one.resource), view.node), set()).add((one.operation, one.interval_ms))
     commands: list[tuple[str, ...]] = []
+    requests: list[Request] = []
     for (name, where), all_ in failed.items():
         chosen = sorted(one for one in all_ if one[0] == operation and interval_ms in (None, one[1]))
         if resource and name not in meant:
             continue
         if len(chosen) == len(all_):
             commands.append(("resource", "cleanup", name, where))
+            requests.append(Cleanup(ResourceId(name), where))
         else:
             commands += [("resource", "failcount", name, "delete", where, operation, f"{ms}ms") for _, ms in chosen]
-    return tuple(commands)
+            requests += [SetAttribute(node=where, name=fail_count_name(name, *one)) for one in chosen]
+    return Own(tuple(commands), requests=tuple(requests)) if commands else Changed(job.cib)
 
 
 def reset(job: Job) -> Reply:
