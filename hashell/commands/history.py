@@ -8,7 +8,6 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.commands.undo.steps import steps_of
 from hashell.configuration.lifetimes import now_of
 from hashell.configuration.masking import shown, shown_pair
 from hashell.configuration.selection import Selector
@@ -23,6 +22,7 @@ from hashell.planning.failures.output import FailureOutput
 from hashell.session.marking import keeps_commands
 from hashell.session.options import Window
 from hashell.session.session import Session
+from hashell.status.command_steps import steps_of
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
 from hashell.status.events import events, logged, operated
 from hashell.status.results import answer_of, answer_told, operations_between

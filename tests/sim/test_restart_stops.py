@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from hashell.commands.undo.steps import steps_of
 from hashell.compat.crmsh import lines
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
+from hashell.status.command_steps import steps_of
 from hashelld.cib.document import Cib
 from hashelld.cib.restarts import target_role_of
 from hashelld.model.ids import NodeId

@@ -53,7 +53,7 @@ In the shell:
 - Record that a procedure has not ended: `hashell/cluster/procedures/recording.py`; read it with
   `hashelld/cib/procedures.py`
 - Say what is wrong with the cluster: `hashell/status/findings/find.py`
-- Say which entries of the log are one command: `hashell/commands/undo/steps.py`; `hashell/session/marking.py` marks
+- Say which entries of the log are one command: `hashell/status/command_steps.py`; `hashell/session/marking.py` marks
   them
 - Local times: `hashell/views/times.py`
 - Where a resource is at home, and whether it can go there: `hashell/planning/failback/away.py`; the homes of all

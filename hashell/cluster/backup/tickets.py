@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.cluster.reconfigure.watch import interruptions
+from hashell.cluster.procedures.watch import interruptions
 from hashell.editing.setting import unset_property
 from hashell.planning import whatif
 from hashell.planning.tickets import ticket_lines

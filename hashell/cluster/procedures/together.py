@@ -8,7 +8,7 @@ from typing import Final
 
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.procedures.recording import Recording
-from hashell.cluster.reconfigure.watch import places_of
+from hashell.cluster.procedures.watch import places_of
 from hashell.cluster.waiting import await_status
 from hashell.editing.change import set_property, unset_property
 from hashell.errors import Failed, HashellError

@@ -19,10 +19,10 @@ from functools import partial
 from typing import Final
 
 from hashell.cluster.procedures.recording import running
+from hashell.cluster.procedures.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, Nodes
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
-from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.rejoin import missing_of
 from hashell.cluster.waiting import STEADY_S
 from hashell.editing.change import set_property, unset_property

@@ -13,10 +13,10 @@ import msgspec
 from hashell.cluster import instances
 from hashell.cluster.config_files import Member, addresses_in, arbiter_in, names_in, with_addresses, with_node
 from hashell.cluster.daemon_config import config_of
+from hashell.cluster.procedures.watch import interruptions, places_of, status_now
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
-from hashell.cluster.reconfigure.watch import interruptions, places_of, status_now
 from hashell.cluster.sbd.checks import unprepared
 from hashell.cluster.sbd.device import pill_devices
 from hashell.cluster.sbd.examine import hosts_of

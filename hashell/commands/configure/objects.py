@@ -19,6 +19,7 @@ from hashell.session.session import Session
 from hashell.status.deletion import agree_on_cascade
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
+from hashelld.cib.properties import properties
 from hashelld.cib.references import children_of
 from hashelld.model.node import Node
 from hashelld.model.resource import Primitive
@@ -178,6 +179,8 @@ def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
     if not gone:
         return Message(text="There is nothing to erase.", data={"changed": False})
     stopping = counted(len(cib.resources), "of them is a resource, which is", "of them are resources, which are")
-    session.confirm(f"Delete {counted(gone, 'object')}? {stopping} then stopped.")
+    is_held = session.client.has_cluster and properties(kept).has_fencing
+    when = ", but only once fencing is off or has a device again" if is_held else ""
+    session.confirm(f"Delete {counted(gone, 'object')}? {stopping} then stopped{when}.")
     session.running.meant_to_stop = frozenset(found.id for found in cib.resources)
     return replace_draft(session, kept, f"Deleted {counted(gone, 'object')}.")

@@ -6,12 +6,12 @@ from msgspec.structs import replace
 
 from hashell.commands.history import VersionRef, all_entries
 from hashell.commands.undo.reversal import known_at, read_log, reversed_in
-from hashell.commands.undo.steps import steps_of
 from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_members
 from hashell.errors import Refused
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
 from hashell.session.session import Session
+from hashell.status.command_steps import steps_of
 from hashell.status.entries import at_version, find, listed_or_named
 from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.edit import Delete, Put, apply, touched

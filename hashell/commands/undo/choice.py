@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.commands.undo.reversal import Log, around
-from hashell.commands.undo.steps import Step, own_steps, standing
 from hashell.errors import Refused
 from hashell.session.session import Session
+from hashell.status.command_steps import Step, own_steps, standing
 from hashelld.cib.agents_values import usual_agent
 from hashelld.wire.marks import person_of
 

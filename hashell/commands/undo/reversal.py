@@ -8,11 +8,11 @@ from typing import Final
 import msgspec
 
 from hashell.commands.history import ENTRIES_ASKED
-from hashell.commands.undo.steps import Step, standing, step_with, steps_of
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
 from hashell.language.format import unified
 from hashell.session.session import Session
+from hashell.status.command_steps import Step, standing, step_with, steps_of
 from hashell.status.entries import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase
 from hashelld.cib.document import Cib, key_of

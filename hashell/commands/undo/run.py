@@ -15,7 +15,6 @@ from msgspec.structs import replace
 from hashell.commands.undo.choice import chosen, refusal
 from hashell.commands.undo.placement import WayBack, places_of, unmet, way_back, without_moves
 from hashell.commands.undo.reversal import Log, around, in_the_way, read_log, reversed_in
-from hashell.commands.undo.steps import Step, interrupted_undo
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_commit
 from hashell.configuration.gate.dry_run import preview
@@ -31,6 +30,7 @@ from hashell.planning.failback.way_home import explained
 from hashell.planning.waiting.wait import settle
 from hashell.session.intent import Intent
 from hashell.session.session import Session
+from hashell.status.command_steps import Step, interrupted_undo
 from hashell.views.redaction.typed import without_secrets
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib

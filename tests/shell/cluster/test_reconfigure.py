@@ -9,11 +9,11 @@ from hashell.client.pacemaker.refusals import refusal
 from hashell.client.port import Ended
 from hashell.cluster.config_files import tables_in
 from hashell.cluster.daemon_config import config_of
+from hashell.cluster.procedures.watch import interruptions, missing, places_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import Survey, read_survey
 from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import differences, for_nodes, with_timers
-from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
 from hashell.planning.forecast.preview import active
 from hashell.session.intent import Intent

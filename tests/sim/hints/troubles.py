@@ -260,7 +260,9 @@ TROUBLES: dict[str, Trouble] = {
         "HELD,held",
         {"replace its data": lambda scene: scene.world.host("n2").agents.crashed.clear()},
     ),
-    "the old key is still there": Trouble(_after(_keys("new", "old")), "KEY,key", {"cluster reconfigure --new-key": _keys("new")}),
+    "the old key is still there": Trouble(
+        _after(_keys("new", "old")), "KEY,key", {"cluster reconfigure --new-key": _keys("new")}
+    ),
     "a node is not upgraded": Trouble(
         _after(_install("0.5.0")), "VERSION,version", {"finish the upgrade": _install(__version__)}
     ),

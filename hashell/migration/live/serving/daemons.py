@@ -8,7 +8,7 @@ from typing import Final
 from hashell.cluster.fitness import Concern, Snapshot
 from hashell.cluster.init.incomplete import why_incomplete
 from hashell.cluster.init.steps import InitPlan
-from hashell.cluster.reconfigure.watch import places_of
+from hashell.cluster.procedures.watch import places_of
 from hashell.cluster.waiting import STEADY_S, Streak, await_status
 from hashell.errors import Failed
 from hashell.migration.live.serving.places import rising_s, services_in

@@ -354,6 +354,16 @@ def test_erase_asks_and_keeps_nodes_and_properties() -> None:
     assert again.data["changed"] is False
 
 
+def test_erase_does_not_promise_stops_that_need_the_devices_which_it_deletes() -> None:
+    shell = Shell(answers=True)
+    shell.run("configure primitive f stonith:fence_x params pcmk_host_list='node1 node2 node3' --force")
+    shell.run("configure property stonith-enabled=true")
+    shell.questions.clear()
+    assert shell.run("configure erase --dry-run --force").changes == ()
+    shell.run("configure erase --force")
+    assert shell.questions[0].endswith("stopped, but only once fencing is off or has a device again.")
+
+
 def test_erase_without_an_answer_changes_nothing() -> None:
     shell = Shell()
     before = shell.client.cib

@@ -1,4 +1,4 @@
-"""Looks at the cluster during a change of hashelld.toml: what runs where, and what it would do next."""
+"""Looks at the cluster while daemons restart: what runs where, and what it would do next."""
 
 from __future__ import annotations
 
