@@ -359,7 +359,7 @@ def test_erase_does_not_promise_stops_that_need_the_devices_which_it_deletes() -
     shell.run("configure primitive f stonith:fence_x params pcmk_host_list='node1 node2 node3' --force")
     shell.run("configure property stonith-enabled=true")
     shell.questions.clear()
-    assert shell.run("configure erase --dry-run --force").changes == ()
+    assert [one.resource for one in shell.run("configure erase --dry-run --force").changes] == ["f"]
     shell.run("configure erase --force")
     assert shell.questions[0].endswith("stopped, but only once fencing is off or has a device again.")
 
