@@ -32,7 +32,7 @@ def name_of(row: Row) -> str:
 
 
 def all_start_anew(copies: list[NodeId], done: list[Deed]) -> bool:
-    """Then the agent of `db` sets all promotion scores anew, and no preview can know them."""
+    """Then the agent of `db` sets all promotion scores anew, and no preview can know them. A restart keeps the roles."""
     is_started = any(one[:2] == ("start", "db") for one in done)
     return is_started and all(Deed("stop", "db", node) in done for node in copies)
 
@@ -73,7 +73,7 @@ def test_the_agents_do_what_the_preview_said(scene: str, row: Row, recipes: Path
     world.settle()
 
     told, done = [one for one in promised(preview) if one.resource not in DEVICES], world.deeds
-    if SCENES[scene].database == "Stateful" and all_start_anew(copies, done):
+    if SCENES[scene].database == "Stateful" and all_start_anew(copies, done) and "restart" not in row.line:
         told, done = without_roles(told), without_roles(done)
     if row.line == "cluster crash-test split":  # The plan is that of the others; n1 stops for lack of a quorum.
         done = [one for one in done if (one.operation, one.node) != ("stop", "n1")]
