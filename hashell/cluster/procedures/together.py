@@ -9,12 +9,17 @@ from typing import Final
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.procedures.recording import Recording
 from hashell.cluster.procedures.watch import places_of
+from hashell.cluster.service import PLAIN
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.script import Script
 from hashell.cluster.waiting import await_status
 from hashell.editing.change import set_property, unset_property
 from hashell.errors import Failed, HashellError
 from hashell.planning.disturbance import disturbing, keeps_failing
 from hashell.planning.membership import emptied
 from hashell.planning.waiting.wait import settle_stage
+from hashell.refusals import refuse
 from hashell.session.retry import NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
@@ -26,6 +31,8 @@ from hashelld.wire.leaving import LEAVING
 
 
 _RENEW_S: Final = 10.0
+_WRONG_FILES: Final = 78
+_CHECK: Final = Script.beside(__file__, "check_files.sh")
 
 
 @contextmanager
@@ -55,6 +62,13 @@ def announced(session: Session, nodes: tuple[str, ...]) -> Iterator[bool]:
         with suppress(HashellError):
             session.ask(SetAttribute(node=request.node, name=LEAVING))
         raise
+
+
+def require_sound_files(runner: Runner, nodes: tuple[str, ...]) -> None:
+    """Raise `Refused` if a daemon would not start again. The maintenance could not end without it."""
+    answers = on_each(nodes, lambda node: runner.read(node, _CHECK.given(config=PLAIN.config, code=_WRONG_FILES)))
+    wrong = {node: one.error for node, one in answers.items() if one.code == _WRONG_FILES}
+    refuse(*(f"{node} would not start again: {error}" for node, error in wrong.items()))
 
 
 @contextmanager

@@ -12,7 +12,7 @@ from hashell.client.port import Ended
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.procedures.recording import recorded
-from hashell.cluster.procedures.together import announced, in_maintenance
+from hashell.cluster.procedures.together import announced, in_maintenance, require_sound_files
 from hashell.cluster.rejoin import await_rejoin
 from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.waiting import await_status
@@ -41,6 +41,8 @@ from hashelld.wire.work import MEND_PLANNING
 
 STARTUP_MS: Final = 60_000
 REJOIN_MS: Final = 120_000
+_FIND_S: Final = 10.0
+"""If there is a DC, a daemon that has just started joins it within this time."""
 TimeLimit = Annotated[int, span("how long to wait (default: 1min)")]
 _DONE: Final = {
     "start": "Started hashelld on {}.",
@@ -204,7 +206,7 @@ def _carry_out(
 ) -> Answers:
     """Several daemons start or stop together, or some would take the resources of the others."""
     if verb == "restart" and len(names) > 1:
-        return _restart_in_turns(session, machines, names)
+        return _restart_without_dc(session, machines, names)
     online = tuple(name for name in names if status is not None and is_member(status, name))
     if verb == "stop" and len(online) > 1 and status is not None and status.lacked_by.get(LEAVING) == ():
         order = tuple(sorted(names, key=online.__contains__))
@@ -228,8 +230,27 @@ def _is_resumed(session: Session) -> bool:
     return False
 
 
+def _restart_without_dc(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:
+    """This node restarts first, because the others may have a DC, and run resources."""
+    own = machines.own_node()
+    if session.options.force or own not in names:
+        return _restart_in_turns(session, machines, names)
+    rest = tuple(name for name in names if name != own)
+    if (ended := _service(session, machines, "restart", own)).code != 0:
+        raise _stopped_turns(f"{own}: {error_of(ended)}", done=(), rest=rest)
+
+    def judge(status: StatusIs) -> NotYet | None:
+        return None if status.dc and is_member(status, own) else NotYet()
+
+    await_status(session, "looking for the other nodes", judge, _FIND_S, session.patience)
+    restart = _restart_in_turns if _status_with_dc(session) is None else _restart_held
+    return [(own, ended), *restart(session, machines, rest)]
+
+
 def _restart_held(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:
     """Restart daemons while the resources keep running. A maintenance that the user has begun stays."""
+    if not session.options.force:
+        require_sound_files(machines.runner(), _running(session, names))
     deed = f"restart hashelld on {listed(names)} in maintenance mode: resources keep running, unmonitored"
     if properties(session.applied().cib).is_in_maintenance and not _is_resumed(session):
         session.intend(deed, stops=_running(session, names))
