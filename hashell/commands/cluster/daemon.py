@@ -256,7 +256,8 @@ def _restart_held(session: Session, machines: Machines, names: tuple[str, ...]) 
         session.intend(deed, stops=_running(session, names))
         return _restart_in_turns(session, machines, names)
     with recorded(session, Procedure.RESTART, again=f"cluster restart {' '.join(names)}") as run:
-        session.intend(deed, requests=tuple(Cleanup(node=NodeId(name)) for name in names))  # They forget failures.
+        online = [NodeId(name) for name in names if is_member(session.status(), name)]
+        session.intend(deed, requests=tuple(Cleanup(node=node) for node in online))  # They forget failures.
         with in_maintenance(session, run, names, _rejoin_s(session)):
             return _restart_in_turns(session, machines, names)
 

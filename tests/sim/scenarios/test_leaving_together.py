@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from hashell.client.port import Ended
 from hashell.errors import Failed, Refused
 from hashell.language.lower import read_cib
 from hashelld.cib.edit import Put
@@ -203,6 +204,24 @@ def test_the_maintenance_lasts_until_a_daemon_is_back(tmp_path: Path) -> None:
     scene.world.host("n2").is_wanted = True
     scene.run("cluster restart --all")
     assert (scene.done, scene.is_held()) == ([], False)
+
+
+def test_no_daemon_is_restarted_while_one_would_refuse_its_files(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    shell, before = scene.shell(), scene.world.daemon("n1")
+    shell.machines.answers["n2:check_files"] = Ended(code=78, err="hashelld: hashelld.toml:21: unknown key 'bogus'")
+    with pytest.raises(Refused, match=r"n2 would not start again: .*unknown key 'bogus'"):
+        shell.run("cluster restart --all")
+    assert scene.world.daemon("n1") is before
+    assert not scene.is_held()
+
+
+def test_a_restart_has_a_preview_while_a_node_is_offline(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.run("cluster stop n3")
+    before = scene.world.daemon("n1")
+    scene.run("cluster restart --all --dry-run")
+    assert scene.world.daemon("n1") is before
 
 
 def test_a_maintenance_of_the_user_stays(tmp_path: Path) -> None:
