@@ -51,13 +51,16 @@ def announced(session: Session, nodes: tuple[str, ...]) -> Iterator[bool]:
         busy.update(one.node for one in status.nodes if one.online and not one.is_leaving)
         return None if busy.isdisjoint(nodes) else NotYet()
 
+    is_empty = False
     try:
-        while True:
-            session.ask(request)
-            late = await_status(session, f"stopping resources on {listed(nodes)}", judge, _RENEW_S, session.patience)
-            if not late or not (session.status().in_flight or session.status().pending):
-                break
-        yield not late
+        with suppress(HashellError):  # The user lacks the right, or a node is lost. The daemons have to stop anyway.
+            while not is_empty:
+                session.ask(request)
+                doing = f"stopping resources on {listed(nodes)}"
+                is_empty = not await_status(session, doing, judge, _RENEW_S, session.patience)
+                if not (session.status().in_flight or session.status().pending):
+                    break
+        yield is_empty
     except BaseException:
         with suppress(HashellError):
             session.ask(SetAttribute(node=request.node, name=LEAVING))

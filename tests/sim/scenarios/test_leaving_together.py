@@ -14,8 +14,9 @@ from hashelld.cib.edit import Put
 from hashelld.cib.procedures import records_in
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
-from hashelld.wire.client import SetAttribute
+from hashelld.wire.client import Answer, Request, SetAttribute
 from hashelld.wire.leaving import LEAVING, LEAVING_MS
+from hashelld.wire.log import Author
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import device, watched
 from tests.sim.machines.agents import Process
@@ -204,6 +205,24 @@ def test_the_maintenance_lasts_until_a_daemon_is_back(tmp_path: Path) -> None:
     scene.world.host("n2").is_wanted = True
     scene.run("cluster restart --all")
     assert (scene.done, scene.is_held()) == ([], False)
+
+
+class Restricted(Client):
+    """It sets attributes as a user with ACLs."""
+
+    def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
+        if not isinstance(request, SetAttribute):
+            return super().ask(request, timeout_ms)
+        asked = self._world.ask(self._node, request, Author(user="ups", uid=1000, groups=("haclient",)))
+        self._world.until(lambda: asked.answer is not None, timeout_ms, "the daemon answers")
+        return asked.answer
+
+
+def test_a_user_who_may_only_read_the_cluster_still_stops_its_daemons(tmp_path: Path) -> None:
+    scene = Scene(tmp_path)
+    scene.run("configure role look read cib; configure acl_target ups look; configure property enable-acl=true")
+    Shell(scene.world, Restricted(scene.world, NodeId("n1")), tmp_path).run("cluster stop --all")
+    assert (scene.world.running(), scene.world.resets) == ([], [])
 
 
 def test_no_daemon_is_restarted_while_one_would_refuse_its_files(tmp_path: Path) -> None:
