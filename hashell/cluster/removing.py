@@ -236,7 +236,7 @@ class Removal:
 
     def _rest(self) -> Iterator[str]:
         yield from self._left_out()
-        yield f"{self._node} still holds the cluster's key, and hashell keeps its boot from starting the services."
+        yield f"{self._node} still holds the cluster's key and secrets. Its boot starts none of the services."
         yield "  Take the shared disks away from it, and then purge hashell there."
         quorum = self._session.status().quorum
         if not quorum.two_node and list(quorum.voters.values()) == [1, 1]:

@@ -83,9 +83,13 @@ def _effect(session: Session, intent: Intent, found: Forecast, planned: Planned)
     if session.running.has_waited and (surprise := _surprise(session, found, changes)):
         return surprise
     groups = groups_of(found)
-    told = f"The cluster {'did' if session.running.has_waited else 'will now'}: {actions(changes, groups)}."
-    lost = losses(planned, groups=groups)
-    return f"{told} {'Now' if session.running.has_waited else 'Then'} {lost}" if lost else told
+    opening, when = "The cluster will now", "Then"
+    if session.running.has_waited:
+        opening, when = "The cluster did", "Now"
+    elif intent.stops:  # A daemon ends only after its resources have stopped.
+        opening = "The cluster's plan was"
+    told, lost = f"{opening}: {actions(changes, groups)}.", losses(planned, groups=groups)
+    return f"{told} {when} {lost}" if lost else told
 
 
 def question_about_worse(found: Forecast, fencing: str) -> str:

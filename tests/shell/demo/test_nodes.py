@@ -142,7 +142,8 @@ def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster
         assert isinstance(open_shell.ask(GetStatus()), StatusIs), "the first command after a restart works"
     prompt.say("cluster wait_for_startup")
     assert prompt.say("cluster restart --all").text == "Restarted hashelld on node1, node2 and node3."
-    prompt.say("cluster stop --all")
+    prompt.await_place("node1", "node2", "node3")
+    assert prompt.say("cluster stop --all").effect.startswith("The cluster's plan was: stop ")
     with pytest.raises(Unreachable, match="cluster start --all"):
         run_line(prompt.session, "status")
     prompt.say("cluster start --all")

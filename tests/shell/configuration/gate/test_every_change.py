@@ -131,7 +131,7 @@ def test_a_terminal_is_asked_before_a_service_runs_nowhere(path: str, tmp_path: 
 
     done = said(shell, f"{line} --yes")
     assert shell.questions == [question]
-    assert done.effect.startswith("The cluster will now: ")
+    assert done.effect.startswith("The cluster's plan was: " if path == "cluster stop" else "The cluster will now: ")
     assert f"Then {lost} run" in done.effect
 
 
@@ -152,7 +152,8 @@ def test_a_command_says_what_the_cluster_does(path: str, tmp_path: Path) -> None
     shell = terminal(tmp_path, answer=False)
     done = said(shell, prepared(shell, lines, tmp_path))
     assert shell.questions == []
-    assert done.effect.startswith((f"The cluster will now: {does}", f"The cluster did: {does}"))
+    openings = ("The cluster's plan was",) if path == "cluster stop" else ("The cluster will now", "The cluster did")
+    assert done.effect.startswith(tuple(f"{opening}: {does}" for opening in openings))
     assert done.data["actions"]
 
 
