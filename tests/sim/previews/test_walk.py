@@ -32,7 +32,7 @@ def name_of(row: Row) -> str:
 
 
 def all_start_anew(copies: list[NodeId], done: list[Deed]) -> bool:
-    """Then the agent of `db` sets all promotion scores anew, and no preview can know them. A restart keeps the roles."""
+    """Then the agent of `db` sets all promotion scores anew, which no preview knows. A restart keeps the roles."""
     is_started = any(one[:2] == ("start", "db") for one in done)
     return is_started and all(Deed("stop", "db", node) in done for node in copies)
 
