@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Final
 
 from msgspec.structs import replace
@@ -26,6 +27,7 @@ from hashell.planning.forecast.changes import planned
 from hashell.planning.forecast.consequences import finished
 from hashell.planning.forecast.preview import active, until_idle
 from hashell.planning.interruptions import Interruption, interrupted, measured
+from hashell.planning.readiness.recovery import scored_by_agents, with_scores
 from hashell.planning.waiting.reach import reach_of, told_failures
 from hashell.planning.waiting.wait import settle, settle_resources
 from hashell.session.session import Session
@@ -97,11 +99,12 @@ def foresee_failback(
     start = view or session.applied_view()
     left = tuple(Delete(one.id) for one in temporary_constraints(start.cib))
     start = replace(start, cib=apply(start.cib, left))
-    rested = at_rest(start)
+    scoring = partial(with_scores, nodes=() if view is None else nodes, scored=scored_by_agents(start))
+    rested = scoring(at_rest(start))
     way = _way(session, rested, resources, nodes, past)
     if not way.going and view is None:
         return _nothing(rested, way, resources, nodes)
-    transition, _after = until_idle(start, (lambda idle: with_constraints(idle, way.constraints),))
+    transition, _after = until_idle(start, (lambda idle: with_constraints(scoring(idle), way.constraints),))
     whole = planned(transition, active(start))
     reasons = {(one.verb, one.resource): one.reason for one in way.planned.changes}
     changes = (replace(one, reason=reasons.get((one.verb, one.resource), one.reason)) for one in whole.changes)

@@ -18,5 +18,5 @@ def recipes(tmp_path: Path) -> Iterator[Path]:
     folder.mkdir(parents=True)
     (folder / "new.crm").write_text("#: A new resource\nprimitive new ocf:test:Dummy\n")
     yield folder
-    del os.environ["XDG_CONFIG_HOME"]
+    os.environ.clear()  # The level `options` sets variables.
     os.environ.update(before)

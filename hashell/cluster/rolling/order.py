@@ -12,11 +12,10 @@ from hashell.cluster.rolling.snapshot import STANDBY, Obstacle, RollingSnapshot,
 from hashell.outcomes import Change
 from hashell.planning import whatif
 from hashell.planning.disturbance import unproven
-from hashell.planning.readiness.recovery import scored_by_agents
+from hashell.planning.readiness.recovery import scored_by_agents, with_scores
 from hashelld.cib.resources import copies_of
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId
-from hashelld.model.score import PROMOTION_SCORE
 from hashelld.policy.settings import truth
 
 
@@ -74,24 +73,10 @@ def rehearse(
         if record.stage in (Stage.COMMAND, Stage.REBOOT):
             leaving = snapshot.with_standby(node, is_on=True)
             before, obstacles = leaving.planned.changes, tuple(snapshot.obstacles_to(node, leaving, record.failing))
-            snapshot = _with_scores(RollingSnapshot(snapshot.status, leaving.after), node, scored)
+            snapshot = RollingSnapshot(snapshot.status, with_scores(leaving.after, (node,), scored))
         snapshot = RollingSnapshot(snapshot.status, whatif.node_up(snapshot.view, NodeId(node)))
         back = snapshot.with_standby(node, is_on=record.keeps_standby)
-        snapshot = _with_scores(RollingSnapshot(snapshot.status, back.after), node, scored)
+        snapshot = RollingSnapshot(snapshot.status, with_scores(back.after, (node,), scored))
         stays = snapshot.has_flag(node, STANDBY)
         yield Turn(node=node, before=before, after=back.planned.changes, stays_in_standby=stays), obstacles, snapshot
         record = record.after_turn()
-
-
-def _with_scores(snapshot: RollingSnapshot, node: str, scored: frozenset[str]) -> RollingSnapshot:
-    """What the agents of `scored` do on a node: a stop deletes the promotion score, and a start gives the lowest."""
-    active = {one.resource for found in snapshot.running.services.values() for one in found if one.node == node}
-    attributes = dict(snapshot.transient(node))
-    for name in scored:
-        score = attributes.pop(f"{PROMOTION_SCORE}{name}", "1")
-        attributes |= {f"{PROMOTION_SCORE}{name}": score} if name in active else {}
-    views = (
-        replace(view, status=replace(view.status, attributes=attributes)) if view.node == node else view
-        for view in snapshot.view.nodes
-    )
-    return RollingSnapshot(snapshot.status, replace(snapshot.view, nodes=tuple(views)))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
@@ -12,13 +12,15 @@ from msgspec.structs import replace
 from hashell.planning.engine import whole_plan
 from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.durations import Durations
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, NodeView
+from hashelld.forecast.foresee import active_of
 from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.agents.unasked import BARRED, UNANSWERED, UNPROBED
-from hashelld.model.history import ActionResult, OpStatus
-from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.history import ActionResult, OpStatus, Role
+from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.score import PROMOTION_SCORE
+from hashelld.policy.active import observed
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
@@ -107,6 +109,29 @@ def scored_by_agents(view: ClusterView) -> frozenset[str]:
     """The resources whose agents have set a promotion score on some node."""
     names = (name for node in view.nodes for name in node.status.attributes)
     return frozenset(name.removeprefix(PROMOTION_SCORE) for name in names if name.startswith(PROMOTION_SCORE))
+
+
+def with_scores(view: ClusterView, nodes: Collection[str], scored: Collection[str]) -> ClusterView:
+    """What the agents of `scored` do on these nodes: a stop deletes the promotion score, and a start gives one.
+
+    A new instance is taken to catch up with another standby. Without one, it gets the lowest score.
+    """
+    if not (nodes and scored):
+        return view
+    roles = {(without_number(name), node): role for name, node, role in active_of(observed(view))}
+
+    def scoring(node: NodeView) -> NodeView:
+        attributes = dict(node.status.attributes)
+        for name in scored:
+            key = f"{PROMOTION_SCORE}{name}"
+            standbys = (one for one in view.nodes if roles.get((name, one.node)) == Role.UNPROMOTED.value)
+            usual = next((one.status.attributes[key] for one in standbys if key in one.status.attributes), "1")
+            score = attributes.pop(key, usual)
+            if (name, node.node) in roles:
+                attributes[key] = score
+        return replace(node, status=replace(node.status, attributes=attributes))
+
+    return replace(view, nodes=tuple(scoring(one) if one.node in nodes else one for one in view.nodes))
 
 
 def with_found_copies(view: ClusterView) -> ClusterView:
