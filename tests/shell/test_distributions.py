@@ -103,7 +103,7 @@ def test_no_other_text_names_a_package_manager() -> None:
         ("libvirt", "rocky-9", "'dnf install -y fence-agents-virsh'"),
         ("patching", "rocky-9", "'dnf -y upgrade'"),
         ("servers", "ubuntu", "resource-agents-extra"),
-        ("servers", "fedora", "unit=smb "),
+        ("servers", "fedora", "unit=smb\n"),
     ],
 )
 def test_a_topic_has_the_words_of_the_system(name: str, system: str, told: str) -> None:

@@ -132,6 +132,8 @@ def check_json(outcome: Outcome | None) -> None:
     kind = TYPES[body.pop("type")]
     for_people = {"headings", "table", "planned_table", "narrow_table", "told", "has_prose", "is_log"}
     unset = {name for name in OPTIONAL if isinstance(outcome, Listing) and not getattr(outcome, name)}
+    if isinstance(outcome, Table) and not outcome.is_bad:
+        unset.add("is_bad")
     assert set(body) == set(kind.__struct_fields__) - for_people - unset
     if kind is Table:
         assert all(list(row) == body["columns"] for row in body["rows"])

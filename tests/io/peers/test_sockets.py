@@ -178,7 +178,7 @@ def test_a_second_link_takes_over(tmp_path: Path) -> None:
     one, two = Node(one_config), Node(two_config)
     exchange(one, two, envelope("a", "b", 1), links=2)
     one.sockets.send(envelope("a", "b", 2), [1, 0], 0)
-    until(lambda: two.look()[-1].sequence == 2)
+    until(lambda: any(one.sequence == 2 for one in two.look()))  # A repeat of the first may come later, on link 0.
     one.close()
     two.close()
 

@@ -129,7 +129,8 @@ def test_a_file_is_copied_to_the_other_nodes(tmp_path: Path) -> None:
     shell = Shell()
     (tmp_path / "x").write_text("")
     shell.run(f"cluster copy {tmp_path}/x")
-    assert [(way, one["path"]) for way, one in ran(shell)] == [("node2", f"{tmp_path}/x"), ("node3", f"{tmp_path}/x")]
+    copies = [(way, values_in(text)["path"]) for way, _, text in shell.programs.scripts]
+    assert copies == [("node2", f"{tmp_path}/x"), ("node3", f"{tmp_path}/x")]
     with pytest.raises(Refused, match="not a plain file"):
         shell.run(f"cluster copy {tmp_path}")
     with pytest.raises(Refused, match="no such file"):
