@@ -72,7 +72,8 @@ def test_every_change_during_every_procedure(path: str, procedure: Procedure, fu
         refusal = str(error)
     is_refused = records_in(before)[0].text in refusal
     assert is_refused == (procedure in CROSSED.get(path, ())), refusal
-    assert records_in(furnished.client.cib) == records_in(before)
+    is_resumed = (path, procedure) == ("cluster restart", Procedure.RESTART)
+    assert list(records_in(furnished.client.cib)) == ([] if is_resumed else list(records_in(before)))
     assert not is_refused or furnished.client.cib == before
 
 
