@@ -17,8 +17,9 @@ from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply, touched
 from hashelld.cib.holds import primitives_with
+from hashelld.cib.moves import is_for_promoted, node_of
 from hashelld.cib.resources import is_to_stop, outermost_of, promotable_primitives, stopped_by
-from hashelld.cib.restarts import RESTARTING, TARGET_ROLE, ending_edits, pin_id, unpinning_edits
+from hashelld.cib.restarts import RESTARTING, TARGET_ROLE, ending_edits, is_pin, pin_id, unpinning_edits
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
@@ -47,7 +48,7 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
     """Pin all that this stop would disturb: a stopped resource has no stickiness, and its node looks emptier.
 
     A promoted role that another instance takes over meanwhile stays there, with what has followed it: the restarted
-    instance may be behind.
+    instance may be behind. Each restart has its own pins, also for what another one has stopped: that may end first.
     """
     from hashell.planning.forecast.preview import until_idle
 
@@ -56,11 +57,12 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
 
     def pins_of(names: set[ResourceId]) -> tuple[Edit, ...]:
         """A clone gets them for all its nodes: a single one would also draw the promoted role."""
-        return tuple(Put(_pin(start, place, end)) for place in sorted(before) if place[0] in names)
+        return tuple(Put(_pin(start, place, owner, end)) for place in sorted(before) if place[0] in names)
 
     if session.status().unplanned is not None:
         return ()
     cib, end = session.applied().cib, end_of(session, session.options.wait_ms + _PIN_MARGIN_MS)
+    owner = session.marking.mark.step[:6]
     start = idle(session.applied_view(), ())
     before = _places(start)
     pinned: set[ResourceId] = set()
@@ -73,6 +75,11 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
         pinned |= disturbed
     if any(is_promoted for _, _, is_promoted in during - before):
         pinned -= {name for name, _, _ in during - before}
+    running = {name for name, _, _ in before}
+    for pin in filter(is_pin, cib.constraints):
+        if pin.resource and pin.resource not in running and (node := node_of(pin)):
+            before.add((pin.resource, node, is_for_promoted(pin)))
+            pinned.add(pin.resource)
     return pins_of(pinned)
 
 
@@ -87,7 +94,7 @@ def _places(view: ClusterView) -> set[_Place]:
     return found
 
 
-def _pin(view: ClusterView, place: _Place, end: str) -> Location:
+def _pin(view: ClusterView, place: _Place, owner: str, end: str) -> Location:
     """The pin of a promoted role counts only while the agent agrees: it would otherwise overrule a negative score."""
     name, node, is_promoted = place
     tests = [AttributeTest(attribute="#uname", operation="eq", value=node)]
@@ -98,7 +105,7 @@ def _pin(view: ClusterView, place: _Place, end: str) -> Location:
         tests += (AttributeTest(attribute=one, operation="gt", value="0") for one in scores if one in known)
     role = Role.PROMOTED.value if is_promoted else None
     rule = Rule(conditions=(*tests, DateTest(operation="lt", end=end)), score=_PIN_SCORE, role=role)
-    return Location(id=pin_id(name, node, is_promoted=is_promoted), resource=name, rules=(rule,))
+    return Location(id=pin_id(name, node, owner, is_promoted=is_promoted), resource=name, rules=(rule,))
 
 
 def check_primaries_stay(session: Session, stop: tuple[Edit, ...]) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, TypeGuard
 
 from msgspec.structs import replace
 
@@ -32,12 +32,12 @@ def restart_ban(resource: ResourceId, node: NodeId) -> Location:
     return replace(usual, id=ConstraintId(f"{usual.id}{_SUFFIX}"))
 
 
-def pin_id(resource: str, node: str, *, is_promoted: bool) -> ConstraintId:
-    """The name of a pin: a constraint that brings a resource, or its promoted role, back to its node."""
-    return ConstraintId(f"{PREFER}{resource}{'-promoted' if is_promoted else ''}-on-{node}{_SUFFIX}")
+def pin_id(resource: str, node: str, owner: str, *, is_promoted: bool) -> ConstraintId:
+    """The name of a pin: a constraint of one restart that brings a resource, or its promoted role, back to its node."""
+    return ConstraintId(f"{PREFER}{resource}{'-promoted' if is_promoted else ''}-{owner}-on-{node}{_SUFFIX}")
 
 
-def is_pin(item: Object | None) -> bool:
+def is_pin(item: Object | None) -> TypeGuard[Location]:
     """Is this such a constraint? It outlasts the stop, until everything has started again."""
     return isinstance(item, Location) and item.id.startswith(PREFER) and item.id.endswith(f"{node_of(item)}{_SUFFIX}")
 

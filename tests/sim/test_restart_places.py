@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
+
 import pytest
 
 from hashell.compat.crmsh import lines
@@ -107,3 +109,35 @@ def test_a_start_that_fails_there_moves_the_service():
     site.world.host("n2").agents.broken.add(("web", "start"))
     site.do("resource restart shop")
     assert site.nodes("web") == site.nodes("disk") == site.nodes("proxy") == ["n1"]
+
+
+def test_restarts_that_begin_together_and_have_the_same_dependent_do_not_conflict():
+    site = site_after(*AWAY)
+    before, session = places(site), site.session()
+    stop = stop_edits(session.applied().cib, ("store",))
+    pins = pin_edits(session, stop)
+    site.do("resource restart shop")
+    with stopped_for_restart(session, stop, pins):
+        pass
+    assert places(site) == before
+
+
+@pytest.mark.parametrize("second", ["shop", "proxy"])
+def test_a_restart_that_begins_during_another_one_and_ends_later_comes_back_too(second):
+    site = site_after(*AWAY, "configure delete proxy-with-shop", "configure location proxy-home proxy 10: n1")
+    before, first, session = places(site), site.session(), site.session()
+    stop = stop_edits(first.applied().cib, ("store",))
+    with ExitStack() as later, stopped_for_restart(first, stop, pin_edits(first, stop)):
+        stop = stop_edits(session.applied().cib, (second,))
+        later.enter_context(stopped_for_restart(session, stop, pin_edits(session, stop)))
+    assert places(site) == before
+
+
+def test_a_move_before_the_end_of_a_restart_leaves_no_constraint():
+    site = site_after(*AWAY)
+    session, cib = site.session(), site.world.answer("n1", GetCib()).cib
+    stop = stop_edits(cib, ("shop",))
+    with stopped_for_restart(session, stop, pin_edits(session, stop)):
+        site.do("resource start shop", "resource move shop n3")
+    assert site.nodes("web") == ["n3"]
+    assert site.world.answer("n1", GetCib()).cib.constraints == cib.constraints

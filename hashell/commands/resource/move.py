@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from contextlib import suppress
 from typing import Annotated
 
@@ -26,8 +27,9 @@ from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.edit import Delete, Edit, apply
-from hashelld.cib.moves import ban, move_edits, moves_of, preference, preference_id, until
+from hashelld.cib.moves import ban, is_for_promoted, move_edits, moves_of, node_of, preference, preference_id, until
 from hashelld.cib.resources import promotable_primitives, promoted_max_of
+from hashelld.cib.restarts import is_pin
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
@@ -228,6 +230,14 @@ def _abort_move(session: Session, resource: ResourceId, left: str) -> None:
         session.progress.warn(told)
 
 
+def _overtaken_pins(session: Session) -> Iterator[Delete]:
+    """Delete the pins of a restart that has not ended, if their resources run elsewhere: they would draw them back."""
+    for pin in filter(is_pin, session.applied().cib.constraints):
+        nodes = active_nodes(session, ResourceId(pin.resource or ""), Role.PROMOTED if is_for_promoted(pin) else None)
+        if nodes and node_of(pin) not in nodes:
+            yield Delete(pin.id)
+
+
 def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:
     """Delete the constraint of a finished move, unless the resource would then move back.
 
@@ -247,7 +257,7 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         raise shortfall(session, text, *told_failures(session, session.running.before), about=moved.resource) or Failed(
             text
         )
-    gone = (Delete(constraint),)
+    gone = (Delete(constraint), *_overtaken_pins(session))
     from hashell.planning.waiting.reach import reach_of
     from hashell.planning.waiting.work import caused
 
