@@ -234,3 +234,8 @@ def test_a_cleanup_does_not_forget_what_waits_for_its_stop():
     site.run("configure delete shop disk web --cascade; resource cleanup disk", tells_effects=False)
     site.world.run(15_000)
     assert site.nodes("disk") == []
+
+
+def test_the_advice_has_each_node_start_only_what_runs_there():
+    lines = site_after().run("configure delete lone dbs --keep-running").text.splitlines()
+    assert [[node for node in NODES if node in line] for line in lines[1:] if "lone" in line] == [["n2"]]

@@ -113,13 +113,13 @@ def _advice(session: Session, places: Collection[tuple[str, str]]) -> str:
     """What runs on, and what is now up to the administrator."""
     if not places:
         return ""
-    names = sorted({without_number(name) for name, _ in places})
-    nodes = listed(sorted({node for _, node in places}))
-    agents = (agent for one in session.status().nodes for name, agent in one.status.agents.items() if name in names)
-    units = " ".join(sorted(set(filter(None, map(own_unit, agents)))))
-    return (
-        f" {listed(names)} {by_count(len(names), 'keeps', 'keep')} running on {nodes}. The rest is up to you:\n"
-        f"  On {nodes} only, have the boot start units, mounts and addresses"
-        + (f": systemctl enable {units}" if units else ".")
-        + "\n  On all other nodes, disable them, also in /etc/fstab. Nothing prevents a second copy any more."
-    )
+    lines = [" The rest is up to you:"]
+    for node in session.status().nodes:
+        if names := sorted({without_number(name) for name, at in places if at == node.node}):
+            agents = (agent for name, agent in node.status.agents.items() if without_number(name) in names)
+            units = " ".join(sorted(set(filter(None, map(own_unit, agents)))))
+            keep, them = by_count(len(names), "keeps", "keep"), by_count(len(names), "it", "them")
+            how = f": systemctl enable {units}" if units else "."
+            lines.append(f"  {listed(names)} {keep} running on {node.node}. Have the boot start {them} there{how}")
+    lines.append("  Everywhere else, disable them, also in /etc/fstab. Nothing prevents a second copy any more.")
+    return "\n".join(lines)
