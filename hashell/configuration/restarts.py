@@ -57,12 +57,11 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
 
     def pins_of(names: set[ResourceId]) -> tuple[Edit, ...]:
         """A clone gets them for all its nodes: a single one would also draw the promoted role."""
-        return tuple(Put(_pin(start, place, owner, end)) for place in sorted(before) if place[0] in names)
+        return tuple(Put(_pin(start, place, owner)) for place in sorted(before) if place[0] in names)
 
     if session.status().unplanned is not None:
         return ()
-    cib, end = session.applied().cib, end_of(session, session.options.wait_ms + _PIN_MARGIN_MS)
-    owner = session.marking.mark.step[:6]
+    cib, owner = session.applied().cib, session.marking.mark.step[:6]
     start = idle(session.applied_view(), ())
     before = _places(start)
     pinned: set[ResourceId] = set()
@@ -94,7 +93,7 @@ def _places(view: ClusterView) -> set[_Place]:
     return found
 
 
-def _pin(view: ClusterView, place: _Place, owner: str, end: str) -> Location:
+def _pin(view: ClusterView, place: _Place, owner: str) -> Location:
     """The pin of a promoted role counts only while the agent agrees: it would otherwise overrule a negative score."""
     name, node, is_promoted = place
     tests = [AttributeTest(attribute="#uname", operation="eq", value=node)]
@@ -104,8 +103,15 @@ def _pin(view: ClusterView, place: _Place, owner: str, end: str) -> Location:
         known.update(pair.name for one in view.cib.nodes for part in one.attributes for pair in part.pairs)
         tests += (AttributeTest(attribute=one, operation="gt", value="0") for one in scores if one in known)
     role = Role.PROMOTED.value if is_promoted else None
-    rule = Rule(conditions=(*tests, DateTest(operation="lt", end=end)), score=_PIN_SCORE, role=role)
+    rule = Rule(conditions=tuple(tests), score=_PIN_SCORE, role=role)
     return Location(id=pin_id(name, node, owner, is_promoted=is_promoted), resource=name, rules=(rule,))
+
+
+def _expiring(session: Session, pins: tuple[Edit, ...]) -> Iterator[Edit]:
+    """Pins get their date only for the commit: with it, every plan has to place all resources anew."""
+    test = DateTest(operation="lt", end=end_of(session, session.options.wait_ms + _PIN_MARGIN_MS))
+    for pin in filter(is_pin, (edit.object for edit in pins if isinstance(edit, Put))):
+        yield Put(replace(pin, rules=tuple(replace(one, conditions=(*one.conditions, test)) for one in pin.rules)))
 
 
 def check_primaries_stay(session: Session, stop: tuple[Edit, ...]) -> None:
@@ -163,7 +169,7 @@ def _commit_stop(session: Session, stop: tuple[Edit, ...], pins: tuple[Edit, ...
     """A user whose role allows no constraints may still restart."""
     with session.marking.flagged(RESTART):
         try:
-            commit_temporary(session, (*stop, *pins))
+            commit_temporary(session, (*stop, *_expiring(session, pins)))
         except Refused as refusal:
             if not (pins and refusal.problems[0].code == "permission"):
                 raise
