@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import Final
+from zlib import crc32
 
 from msgspec.structs import replace
 
@@ -61,7 +62,8 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
 
     if session.status().unplanned is not None:
         return ()
-    cib, owner = session.applied().cib, session.marking.mark.step[:6]
+    cib, restart = session.applied().cib, f"{session.applied().version} {sorted(touched(stop))}"
+    owner = f"{crc32(restart.encode()):08x}"
     start = idle(session.applied_view(), ())
     before = _places(start)
     pinned: set[ResourceId] = set()
