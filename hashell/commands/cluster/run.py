@@ -15,7 +15,7 @@ from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import NO_LIMIT, Runner
 from hashell.cluster.ssh.script import Script
 from hashell.commands.cluster.answers import Answers, Machine
-from hashell.errors import Refused
+from hashell.errors import HashellError, Refused
 from hashell.grammar.kinds import Use, flag, path, program
 from hashell.grammar.registry import command
 from hashell.grammar.words import join
@@ -45,7 +45,7 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     names = nodes or machines.all_nodes()
     runner = machines.runner()
     runner.require_root(names)
-    session.marking.public_line = join(["cluster", "run", _without_arguments(line), *nodes])
+    session.marking.public_line = join(["cluster", "run", _without_arguments(line), *_only_nodes(session, nodes)])
     session.intend(f"run this on {listed(names)}: {line}")
     if runner.own in names:
         load_views()  # The command may update hashell on this node.
@@ -137,6 +137,14 @@ def _without_arguments(line: str) -> str:
     if found is None:
         return "..."
     return f"{found[1]} ..." if found[2].strip() else found[1]
+
+
+def _only_nodes(session: Session, words: tuple[str, ...]) -> list[str]:
+    """If the user has left out the quotes, these words are the arguments of the program."""
+    try:
+        return [word if word in session.node_names() else "..." for word in words]
+    except HashellError:
+        return ["..."]
 
 
 def _run_on(session: Session, runner: Runner, node: str, line: str) -> Ended:

@@ -63,3 +63,9 @@ def test_a_busy_script_neither_hides_a_change_nor_shifts_the_numbers_of_versions
     assert logged(root, "--limit 3") == ["resource param web set port 81", "cluster run uptime", "cluster run df"]
     root.run("configure rollback -2 --yes")
     assert "port=80" in site.state()[0]
+
+
+def test_the_arguments_of_a_command_without_quotes_are_not_logged_as_nodes() -> None:
+    root = User(Site(), "root")
+    root.run("cluster run set-password hunter2 n2")
+    assert logged(root)[-1] == "cluster run set-password ... n2"
