@@ -531,7 +531,7 @@ def meant(line: str, words: list[Word], level: str, scope: Scope | None) -> Targ
     if scope is None or top.command is None or not _fits(line, words, top, scope):
         return own
     names = {*scope.node_names(), *(one.id for one in scope.cib().objects)}
-    is_named = place and second not in names and (third in names or third == "--all")
+    is_named = place and second not in names and (third == "--all" or third[:1] not in ("", "-"))
     return top if is_named or not _fits(line, words, own, scope) else own
 
 

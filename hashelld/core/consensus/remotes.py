@@ -63,7 +63,8 @@ def told_of_remotes(state: NodeState, applied: Checkpoint) -> Iterator[str]:
             if node is not None and node.is_remote and not is_remote:
                 yield f"{name} is configured as a remote node, but was added as a full node: its type is ignored"
         elif node is None:
-            yield f"{told_outside(name)} (to add it: configure node {name}:remote)"
+            ways = f"to add it: configure node {name}:remote; if it is gone: cluster remove {name}"
+            yield f"{told_outside(name)} ({ways})"
         elif name not in settings.names:
             yield (
                 f"{name} is configured as a remote node, but hashelld.toml on this node does not name it, so nothing"

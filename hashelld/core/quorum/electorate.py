@@ -102,7 +102,7 @@ def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ..
         if name in arbiters or name in state.remotes or (name not in members and state.cib.node(name) is not None):
             continue  # `_other_arbiter`, `told_of_remotes` and `awaited` tell of these.
         if name not in members:
-            yield f"{told_outside(name)} (to add it: configure node {name})"
+            yield f"{told_outside(name)} (to add it: configure node {name}; if it is gone: cluster remove {name})"
         elif members.get(name, votes) != votes:
             given = counted(votes, "vote")
             yield f"hashelld.toml on this node gives {name} {given}, but in the cluster it has {members[name]}"

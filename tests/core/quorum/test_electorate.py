@@ -156,7 +156,8 @@ def test_differences_between_the_file_and_the_cluster_are_listed() -> None:
     assert found == [
         "hashelld.toml on this node does not name c, so this node cannot reach it",
         "hashelld.toml on this node gives a 2 votes, but in the cluster it has 1",
-        "hashelld.toml on this node names d, which is not in the cluster (to add it: configure node d)",
+        "hashelld.toml on this node names d, which is not in the cluster "
+        "(to add it: configure node d; if it is gone: cluster remove d)",
         "hashelld.toml on this node says auto_tie_breaker lowest, but in the cluster it is off",
     ]
 

@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterator
 from itertools import combinations, product
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hashelld.core.events import LinksHeard
 from hashelld.wire.setup import Link
 from tests.shell.status.findings.situations import Scene
@@ -85,6 +87,16 @@ def _typed(*lines: str, nodes: int = 3) -> Callable[[], Scene]:
         return scene
 
     return make
+
+
+def update_files(scene: Scene) -> None:
+    """What `cluster remove n4` does as root over ssh, which the simulator does not have."""
+    for name in ("n1", "n2", "n3"):
+        host = scene.world.host(name)
+        votes = {node: count for node, count in host.settings.founding.votes.items() if node != "n4"}
+        host.settings = replace(host.settings, founding=host.settings.founding.with_votes(votes))
+        host.crash_daemon(100)
+        scene.wait(10_000)
 
 
 def _failed_and_deleted() -> Scene:

@@ -10,7 +10,7 @@ from hashell.errors import Refused
 from hashell.status.overview import report
 from tests.shell.status.findings.situations import Scene
 from tests.shell.status.findings.truth import is_really_broken
-from tests.sim.hints.days import DELETIONS, OLD_ADDRESS, Blackout, blackouts, renumbered, switch_on
+from tests.sim.hints.days import DELETIONS, OLD_ADDRESS, Blackout, blackouts, renumbered, switch_on, update_files
 from tests.sim.hints.reader import Reader, hints_in
 from tests.sim.hints.troubles import FENCING
 
@@ -127,7 +127,8 @@ def test_after_a_renumbering_the_node_names_the_command_for_its_new_address(node
 @pytest.mark.parametrize("what", DELETIONS)
 def test_after_a_deletion_the_hints_lead_to_a_healthy_cluster(what: str) -> None:
     scene = DELETIONS[what]()
-    reader = Reader(scene, repairs=FENCING if "fencing" in what else {})
+    repairs = {"cluster remove n4": update_files} if what == "a node" else {}
+    reader = Reader(scene, repairs=FENCING if "fencing" in what else repairs)
     nodes = scene.session.node_names()
     follow(scene, reader)
     assert (reader.repairs, scene.session.node_names()) == ({}, nodes)

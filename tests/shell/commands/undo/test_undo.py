@@ -190,7 +190,7 @@ def test_a_command_without_a_commit_is_not_passed_over(site: Site, node: str) ->
         user.undo()
     log = run_line(user.session, "history log").outcome
     assert isinstance(log, Table)
-    assert "standby" not in str(log.rows)
+    assert "node standby n3 for reboot" in log.rows[-1]
     user.run(f"{str(refused.value).rpartition(': ')[2]} --yes")
     assert "port=80" in site.state()[0]
 
