@@ -25,6 +25,7 @@ from hashell.planning.forecast.preview import left_running
 from hashell.planning.heard import heard_nodes
 from hashell.planning.membership import joining, leaving
 from hashell.planning.readiness.voters import Voters
+from hashell.planning.waiting.wait import settle_all
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
@@ -63,7 +64,7 @@ AllMachines = Annotated[bool, flag("on every node of the cluster")]
 def cluster_start(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Start the daemon on nodes, by default on this one.
 
-    It uses systemd, and creates the service if it is missing.
+    It uses systemd, and creates the service if it is missing. With --all, --wait waits for the resources.
     """
     return _unit(session, "start", nodes, is_all=all_)
 
@@ -160,6 +161,9 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
             question=question and f"{warning} {question}".strip(),
         )
         answers = _carry_out(session, machines, verb, names, status)
+    if verb == "start" and is_all and session.options.wait and all(ended.code == 0 for _, ended in answers):
+        cluster_wait_for_startup(session, session.options.wait_ms)
+        settle_all(session)
     text = _DONE[verb].format(listed(names))
     if warning:
         text += f" {warning}"

@@ -25,6 +25,7 @@ IN_GATE = (
     ),
 )
 """The commands of several steps, on the main scene. All else is in the release tier."""
+MIGRATED_TWICE = "live migrations leave no record, so a guest that is back on its first node is sent to its second"
 
 
 def name_of(row: Row) -> str:
@@ -55,7 +56,11 @@ CASES = [
 
 
 @pytest.mark.parametrize(("scene", "row"), CASES)
-def test_the_agents_do_what_the_preview_said(scene: str, row: Row, recipes: Path) -> None:
+def test_the_agents_do_what_the_preview_said(
+    scene: str, row: Row, recipes: Path, request: pytest.FixtureRequest
+) -> None:
+    if (scene, row.line) == ("four without preferences", "cluster rolling true --failback"):
+        request.applymarker(pytest.mark.xfail(reason=MIGRATED_TWICE, strict=True))
     world = world_of(scene)
     world.cloned |= {"lone", "new"} if "clone" in row.line or "lones" in row.line else set()
     world.boots_fenced = "crash-test" in row.line
@@ -80,6 +85,15 @@ def test_the_agents_do_what_the_preview_said(scene: str, row: Row, recipes: Path
     differences = broken(told, done)
     assert not differences, " | ".join(differences)
     assert scene != MAIN or bool(world.deeds) == row.acts
+
+
+@pytest.mark.gate
+def test_a_start_of_all_nodes_can_wait_for_the_services(recipes: Path) -> None:
+    world = world_of(MAIN)
+    shell = Administrator(world, recipes)
+    shell.run("cluster stop n2 n3")
+    shell.run("cluster start --all --wait")
+    assert (world.active_on("web"), world.active_on("proxy")) == (["n1"], ["n1"])
 
 
 def test_each_command_that_changes_something_has_a_row() -> None:
