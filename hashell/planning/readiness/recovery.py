@@ -118,7 +118,7 @@ def with_scores(view: ClusterView, nodes: Collection[str], scored: Collection[st
     """
     if not (nodes and scored):
         return view
-    roles = {(without_number(name), node): role for name, node, role in active_of(observed(view))}
+    roles = {(str(without_number(name)), node): role for name, node, role in active_of(observed(view))}
 
     def scoring(node: NodeView) -> NodeView:
         attributes = dict(node.status.attributes)
