@@ -121,5 +121,5 @@ def _advice(session: Session, places: Collection[tuple[str, str]]) -> str:
             keep, them = by_count(len(names), "keeps", "keep"), by_count(len(names), "it", "them")
             how = f": systemctl enable {units}" if units else "."
             lines.append(f"  {listed(names)} {keep} running on {node.node}. Have the boot start {them} there{how}")
-    lines.append("  Everywhere else, disable them, also in /etc/fstab. Nothing prevents a second copy any more.")
+    lines.append("  Elsewhere, disable these services, also in /etc/fstab. Nothing prevents a second copy any more.")
     return "\n".join(lines)
