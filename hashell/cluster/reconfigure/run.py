@@ -5,7 +5,7 @@ from __future__ import annotations
 import fcntl
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from typing import Final
 
 import msgspec
@@ -16,12 +16,17 @@ from hashell.cluster.reconfigure.change import AWAIT, AWAIT_OLD, HOLD, RELEASE, 
 from hashell.cluster.reconfigure.keys import replace_key
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
 from hashell.cluster.reconfigure.plan import NothingToUndo, Planner, ReconfigurePlan, ReconfigureRequest
-from hashell.errors import Refused
+from hashell.configuration.gate.sentences import facts, would
+from hashell.errors import HashellError, Refused
 from hashell.files import Writing, write_file
 from hashell.outcomes import Message
+from hashell.planning.forecast.consequences import forecast
+from hashell.planning.membership import joining
+from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.procedures import Procedure
 from hashelld.config.file import DEFAULT_PATH
+from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
 
 
@@ -73,7 +78,7 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
         if is_dry or not plan.is_needed:
             if plan.has_leftovers and not is_dry:
                 nodes.forget(SCRIPT_S)
-            return _foreseen(plan, request)
+            return _foreseen(session, plan, request)
         session.options.tells_effects = False  # The maintenance is no news, and nothing is given up.
         session.intend(f"restart hashelld on {listed(plan.new)} with other files")
         change = Change(session, nodes, plan, within_s)
@@ -95,7 +100,7 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
     )
 
 
-def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
+def _foreseen(session: Session, plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
     if not plan.is_needed:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
@@ -108,11 +113,14 @@ def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
         lines.append("An earlier change did not finish. Continuing from there.")
     lines += _differences(plan)
     lines += (f"{number}. {step}" for number, step in enumerate(steps, start=1))
-    return Message(
-        text="\n".join(lines),
-        data=_data(plan, is_changed=False) | {"steps": list(steps)},
-        warnings=plan.notes,
-    )
+    data = _data(plan, is_changed=False) | {"steps": list(steps)}
+    if outside:
+        with suppress(HashellError, Unplannable):  # No daemon may run here without its address.
+            returning = Intent(events=joining(session.status(), outside))
+            planned = forecast(session.applied_view(), returning).planned
+            lines.append(would(planned))
+            data |= facts(planned)
+    return Message(text="\n".join(lines).rstrip(), data=data, warnings=plan.notes)
 
 
 def _differences(plan: ReconfigurePlan) -> Iterator[str]:
