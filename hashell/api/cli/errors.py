@@ -36,6 +36,8 @@ def reporting_errors(run: Callable[[list[str]], int], argv: list[str]) -> int:
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
     except Exception as bug:  # noqa: BLE001 - users see one line, not a traceback
+        if isinstance(bug.__cause__, KeyboardInterrupt):  # Python 3.11 wraps one that comes while it creates a class.
+            return EXIT_INTERRUPTED
         _complain(error_for(bug), as_json="--json" in argv)
         return 1
     return code

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from hashell.api.cli.errors import reporting_errors
 from hashell.api.cli.options import parse
 from hashell.client.daemon import DaemonSocket
 from hashell.client.offline import OfflineClient
@@ -374,3 +375,12 @@ def test_a_byte_that_is_not_utf_8_is_no_internal_error(run, written):
     code, _, said = run("--force", "configure", "property", os.fsdecode(b"note=caf\xe9"))
     assert (code, written()) == (1, "")
     assert said.startswith("error: the byte 0xe9 is not UTF-8")
+
+
+def test_ctrl_c_while_a_class_is_created_is_no_internal_error(capsys):
+    class Interrupted:
+        def __set_name__(self, _owner, _name):
+            raise KeyboardInterrupt
+
+    assert reporting_errors(lambda _words: type("Loading", (), {"value": Interrupted()}), []) == 130
+    assert capsys.readouterr().err == ""
