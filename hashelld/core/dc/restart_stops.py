@@ -2,7 +2,7 @@
 
 - The shell marks the commit of the stop. So every DC finds it in the log, with the configuration before it.
 - The stop ends when two looks in a row find it finished. A shell that is alive comes first, and no clocks are compared.
-- Its pins end in the same way, once the cluster is at rest after the starts.
+- Its pins end in the same way, once what they hold is back, or the cluster is at rest.
 - A wrong guess is safe: this only changes the configuration, and the next plan decides what may start.
 """
 
@@ -16,13 +16,14 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Put
-from hashelld.cib.moves import node_of, placed_as
+from hashelld.cib.holds import primitives_with
+from hashelld.cib.moves import is_for_promoted, node_of, placed_as
 from hashelld.cib.resources import is_to_stop, with_members
 from hashelld.cib.restarts import ending_edits, is_pin, is_restart_stop, unpinning_edits
 from hashelld.core.dc.nodes.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.constraint import Location
-from hashelld.model.history import NodeStatus, OpStatus
+from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Millis, without_number
 from hashelld.wire.log import Author, Commit, Entry
 from hashelld.wire.marks import RESTART, Mark, read_mark
@@ -103,8 +104,11 @@ class RestartStops:
         is_at_rest = is_idle and not any(one.is_under_way for status in statuses for one in status.operations)
         cib = self._state.log.cib
         for restart in self._restarts:
-            stops = restart.stops_in(cib)
-            is_finished = is_at_rest or (bool(stops) and all(_has_stopped(cib, item, statuses) for item in stops))
+            if stops := restart.stops_in(cib):
+                is_finished = is_at_rest or all(_has_stopped(cib, item, statuses) for item in stops)
+            else:
+                pins = (one for one in map(cib.find, restart.names) if isinstance(one, Location))
+                is_finished = is_at_rest or all(_is_back(cib, pin, statuses) for pin in pins)
             if is_finished and restart.was_finished:
                 self._end(now, restart)
             restart.was_finished = is_finished
@@ -136,12 +140,24 @@ def _has_stopped(cib: Cib, stop: Object, statuses: Collection[NodeStatus]) -> bo
     return all(parts.isdisjoint(_not_stopped(one)) for one in statuses)
 
 
+def _is_back(cib: Cib, pin: Location, statuses: Collection[NodeStatus]) -> bool:
+    """Has all that a pin holds started on its node again, or been promoted? Other resources may be busy for long."""
+    wanted = ("promote",) if is_for_promoted(pin) else ("start", "promote")
+    results = (one for status in statuses if status.node == node_of(pin) for one in _newest(status))
+    back = {without_number(one.resource) for one in results if one.operation in wanted and not one.is_under_way}
+    return back.issuperset(primitives_with(cib, pin.resource or ""))
+
+
 def _not_stopped(status: NodeStatus) -> set[str]:
     """The resources that a node may still run. A failed stop counts as ended: the restart cannot do more."""
-    results = (one for one in status.operations if not one.interval_ms and one.status is not OpStatus.CANCELLED)
-    newest = {one.resource: one for one in sorted(results, key=lambda one: (one.is_under_way, one.call))}
     return {
-        without_number(name)
-        for name, one in newest.items()
+        without_number(one.resource)
+        for one in _newest(status)
         if one.is_under_way or not (one.operation == "stop" or one.finds_stopped)
     }
+
+
+def _newest(status: NodeStatus) -> Collection[ActionResult]:
+    """The last operation of each instance that does not recur."""
+    results = (one for one in status.operations if not one.interval_ms and one.status is not OpStatus.CANCELLED)
+    return {one.resource: one for one in sorted(results, key=lambda one: (one.is_under_way, one.call))}.values()
