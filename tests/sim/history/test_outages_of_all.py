@@ -48,7 +48,7 @@ def test_each_interruption_is_recorded_once_as_a_planned_one(nodes: int, apart_m
 
 
 def test_the_outage_that_only_a_late_node_knows_ends_with_the_first_start_after_it() -> None:
-    """Its service has moved since, and has a new DC."""
+    """Its service has restarted since, and has a new DC."""
     world = settled(3, stonith=False)
     _dc, late = pair(world)
     truth, name = Interruptions(world), resource_of(world, late)
@@ -57,8 +57,10 @@ def test_the_outage_that_only_a_late_node_knows_ends_with_the_first_start_after_
     world.until(lambda: bool(world.active_on(name)), what="the others take over")
     world.run(SOON_MS)
     say(world, f"resource restart {name}")
-    world.host(world.dc()).crash_daemon(restart_after_ms=100)
+    former = world.dc()
+    world.host(former).crash_daemon(restart_after_ms=150)
     world.run(2 * SOON_MS)
+    assert world.dc() != former, "only a DC that has not crashed remembers the first start: vary the time above"
     start(world, late)
     truth.check(told_by_all(world, OUTAGE))
 
