@@ -13,8 +13,7 @@ from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.targets import lack_on, replacements_on
 from hashelld.agents.shims.scripts import MARK
-from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
-from tests.shell.memory import Shell
+from tests.shell.cluster.ssh.logins import FISH, TCSH, Login, shell_with
 
 
 SYSTEMCTL = """\
@@ -29,9 +28,7 @@ def node_behind(login: Login, *active: str, has_sudo: bool = True) -> Nodes:
     login.become_ops(has_sudo=has_sudo)
     login.install("systemctl", SYSTEMCTL)
     (login.folder / "active").write_text("".join(f"{unit}\n" for unit in active))
-    shell = Shell()
-    shell.programs.run = login.run  # type: ignore[method-assign]
-    return Nodes(shell.session, (Member("node2", ("10.0.0.2",)),), "node1")
+    return Nodes(shell_with(login).session, (Member("node2", ("10.0.0.2",)),), "node1")
 
 
 @pytest.mark.parametrize("name", [FISH, TCSH])
