@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
+
 from hashell.errors import HashellError
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashell.session.session import Session
+from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
@@ -30,20 +33,27 @@ def drift_warning(session: Session, intent: Intent) -> str:
     from hashell.planning.forecast.preview import active
 
     try:
-        planned = forecast(session.applied_view(), intent, session.running.meant_to_stop).planned
         running = {without_number(name) for name, _, _ in active(session.applied_view())}
+        after = edited(cib, intent.edits)
+        if not (loose := {one.id: names for one in groups if (names := _loose_members(one, running, after))}):
+            return ""
+        planned = forecast(session.applied_view(), intent, session.running.meant_to_stop).planned
     except (HashellError, Unplannable):
         return ""
-    after, options = edited(cib, intent.edits), session.options
+    options = session.options
     is_meant = options.is_crm or options.is_force_given is not None or "ungroup" in session.command_line.split()[:2]
     disturbed = {without_number(one.resource) for one in planned.changes}
-    told = []
-    for group in groups:
-        members = [name for name in group.members if name in running and after.find(name) is not None]
-        parents = [after.parent_of(name) for name in members]
-        is_loose = len(members) > 1 and not all(isinstance(one, Group) and one is parents[0] for one in parents)
-        if is_loose and not (is_meant and disturbed.isdisjoint(members)):
-            told.append(
-                f"The group {group.id} is running. Without it, {listed(members)} may end up on different nodes."
-            )
+    told = [
+        f"The group {group} is running. Without it, {listed(members)} may end up on different nodes."
+        for group, members in loose.items()
+        if not (is_meant and disturbed.isdisjoint(members))
+    ]
     return " ".join((*told, would(planned))).strip() if told else ""
+
+
+def _loose_members(group: Group, running: Container[str], after: Cib) -> list[str]:
+    """The running members that stay configured, if there are several and no other group holds them all."""
+    members = [str(name) for name in group.members if name in running and after.find(name) is not None]
+    parents = [after.parent_of(name) for name in members]
+    is_held = all(isinstance(one, Group) and one is parents[0] for one in parents)
+    return members if len(members) > 1 and not is_held else []
