@@ -346,8 +346,8 @@ class Requests:
 
     def _clean_up(self, now: Millis, dc: Dc, author: Author, request: Cleanup) -> Answer:
         state = self._machines.state
-        running = {without_number(name) for node in dc.nodes.places for name in dc.nodes.status_of(node).started}
-        if request.resource not in (None, *running) and state.log.cib.find(request.resource or "") is None:
+        running = (without_number(name) for node in dc.nodes.places for name in dc.nodes.status_of(node).started)
+        if request.resource is not None and not (state.log.cib.find(request.resource) or request.resource in running):
             return Refused("unknown-resource", f"no resource '{request.resource}' in this configuration")
         joined = [n for n in dc.nodes.places if n == state.node or dc.nodes.is_joined(n)]
         released = self._release(now, dc, author, request)
