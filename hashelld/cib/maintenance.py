@@ -12,7 +12,7 @@ from hashelld.model.resource import value_of
 
 
 MAINTENANCE: Final = "maintenance"
-LEAVING: Final = "ON"
+KEEP_RUNNING: Final = "ON"
 """With this value of `MAINTENANCE`, a primitive keeps running when it is deleted. Commands otherwise write "true".
 
 So whoever ends the maintenance also ends that.

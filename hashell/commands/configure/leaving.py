@@ -23,7 +23,7 @@ from hashell.settings import HASHELLD
 from hashell.status.overview import instances
 from hashelld.agents.needs import own_unit
 from hashelld.cib.edit import Edit, apply
-from hashelld.cib.maintenance import LEAVING, MAINTENANCE
+from hashelld.cib.maintenance import KEEP_RUNNING, MAINTENANCE
 from hashelld.cib.references import names_in, referrers
 from hashelld.cib.resources import with_members
 from hashelld.cib.view import ClusterView
@@ -51,7 +51,7 @@ def leave(session: Session, ids: Collection[str], *, cascade: bool) -> Message:
         events=(partial(_without, names),),
         question=f"The cluster will no longer watch or move {listed(sorted(ids))}. Go on?",
     )
-    marks = tuple(edit for name in running for edit in with_meta(cib, name, MAINTENANCE, LEAVING))
+    marks = tuple(edit for name in running for edit in with_meta(cib, name, MAINTENANCE, KEEP_RUNNING))
     version = session.commit(marks).version
     settle(session, version, shows_change=lambda now: all(one.stays for one in _terms(now, running).values()))
     _check(session, names)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.cib.document import RSC_DEFAULTS, Cib
-from hashelld.cib.maintenance import LEAVING, MAINTENANCE, is_in_maintenance
+from hashelld.cib.maintenance import KEEP_RUNNING, MAINTENANCE, is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.stop_order import stopped_after
@@ -50,7 +50,7 @@ class ConfiguredTerms:
             written=written if agent == started_with else known.written,
             on_fail=stop.on_fail,
             before=(*later, *former),
-            stays=value_of(source.meta, MAINTENANCE) == LEAVING,
+            stays=value_of(source.meta, MAINTENANCE) == KEEP_RUNNING,
         )
 
     def spares_deleted(self, node: NodeId) -> bool:
