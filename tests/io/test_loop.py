@@ -287,7 +287,8 @@ def test_beats_and_messages_go_to_a_peer_and_come_back(tmp_path: Path) -> None:
         two.gatekeeper.on_ready()
         for heard in two.peers.receive():
             assert heard.beat > 0
-            two.carry_out([Send(envelope("b", "a"))])
+            if two.beats.newest_from(NodeId("a"))[1] > 0:  # The message may have come before the first beat.
+                two.carry_out([Send(envelope("b", "a"))])
         if isinstance(event, BeatsHeard):
             return [Send(envelope("a", "b")), Send(envelope("a", "nobody"))]
         return [END] if isinstance(event, MessageHeard) else []
