@@ -37,6 +37,10 @@ def keep_sbd(membership: Membership, settings: Settings) -> Iterator[str]:
             f'sbd has no disks: it ends, and hashelld feeds {settings.watchdog} ([watchdog] mode = "device");'
             f" stonith-watchdog-timeout counts if it is -1, or at least {2 * seconds}s"
         )
+        if settings.delays_start:
+            yield "SBD_DELAY_START ends with sbd: hashelld starts without that delay"
+        if {"off", "crashdump"} & set(settings.timeout_action.split(",")):
+            yield "SBD_TIMEOUT_ACTION ends with sbd: the watchdog does what its driver is set to, usually a reset"
 
 
 def read_beside(conf: Path, membership: Membership, account: Account) -> None:

@@ -36,6 +36,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """The name of its slot, if that is not the name of the machine."""
     watches_pacemaker: bool = True
     delays_start: bool = False
+    timeout_action: str = ""
+    """What it does to its node if it times out, such as `flush,reboot`."""
     clears_pill: bool = True
     """False with the start mode `clean`, in which it does not start while a pill waits."""
     resets: bool = True
@@ -63,6 +65,7 @@ def settings_of(text: str) -> Settings:
         name=value("n"),
         watches_pacemaker=is_on("P", "SBD_PACEMAKER"),
         delays_start=bool(parse_boolean(delay) or parse_duration(delay)),
+        timeout_action=value("r", "SBD_TIMEOUT_ACTION"),
         clears_pill=start_mode == "0",
         resets=flags.count("Z") != 2,
     )

@@ -19,6 +19,8 @@ from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused, Usage
 from hashell.language.format import format_cib
+from hashell.migration.membership import Membership
+from hashell.migration.sbd import keep_sbd
 from hashell.migration.sources import COROSYNC, Order, convert
 from hashell.outcomes import Message
 from hashelld.cib.edit import apply
@@ -177,6 +179,21 @@ def test_an_import_reads_sbds_file_of_the_same_etc(tmp_path: Path, text: str, ru
     watchdog = config.watchdog and (config.watchdog.mode, config.watchdog.device, config.watchdog.timeout_ms)
     assert (config.uses_sbd, watchdog) == expected
     assert any("loses its only disk" in notice for notice in made.notices) is config.uses_sbd
+
+
+@pytest.mark.parametrize(
+    ("text", "lost"),
+    [
+        ("SBD_DELAY_START=no\nSBD_TIMEOUT_ACTION=flush,reboot", []),
+        ("SBD_DELAY_START=30", ["SBD_DELAY_START"]),
+        ("SBD_TIMEOUT_ACTION=noflush,off", ["SBD_TIMEOUT_ACTION"]),
+        ('SBD_OPTS="-r crashdump"', ["SBD_TIMEOUT_ACTION"]),
+        ("SBD_DEVICE=/dev/a\nSBD_DELAY_START=30\nSBD_TIMEOUT_ACTION=off", []),
+    ],
+)
+def test_an_import_names_the_settings_that_end_with_sbd(text: str, lost: list[str]):
+    notices = keep_sbd(Membership(source=""), settings_of(text))
+    assert [notice.split()[0] for notice in notices if notice.startswith("SBD_")] == lost
 
 
 def test_a_cluster_without_sbd_says_so_and_asks_no_machine():
