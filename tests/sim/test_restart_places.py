@@ -141,3 +141,8 @@ def test_a_move_before_the_end_of_a_restart_leaves_no_constraint():
         site.do("resource start shop", "resource move shop n3")
     assert site.nodes("web") == ["n3"]
     assert site.world.answer("n1", GetCib()).cib.constraints == cib.constraints
+
+
+def test_the_preview_gives_the_restart_as_the_reason():
+    planned = run_line(site_after().session(), "resource restart store --dry-run").outcome
+    assert {one.reason for one in planned.changes} == {"store is being restarted", "store stops", "web stops"}

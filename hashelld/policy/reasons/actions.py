@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.restarts import restarting
 from hashelld.model.action import ActionKind
 from hashelld.model.score import INFINITY, Score, format_score
 from hashelld.policy.ordering.steps import Graph, Step
@@ -81,7 +82,8 @@ class Reasons:
         if node.is_guest and node.is_leaving and not item.why_stopped:
             return self._of_guest(node)
         if home is None and item.why_stopped:
-            return item.why_stopped
+            restarted = restarting(self._situation.cib, item.base_id)
+            return f"{restarted} is being restarted" if restarted else item.why_stopped
         return (
             self._objections.trouble(item, node)
             or (self.why_moved(item, step.node, home) if home is not None else self._why_nowhere(item, node))
