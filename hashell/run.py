@@ -31,8 +31,10 @@ _COPIES = frozenset(
 """Commands that write what they read to another place. A CIB file that does not exist is an error for them, too."""
 _OF_DRAFT = frozenset({"configure commit", "configure verify"})
 """Commands whose problems come from earlier lines."""
-_EDITORS = frozenset(
-    {"apply", "script run", "cib commit", PCS, "stonith create", "stonith update", CONFIGURE, "constraint"}
+_DRAFTERS = frozenset({CONFIGURE, "resource create", "resource delete"})
+"""These commands and levels change the draft. Outside the level `configure`, it is then committed."""
+_EDITORS = _DRAFTERS.union(
+    {"apply", "script run", "cib commit", PCS, "resource update", "stonith create", "stonith update", "constraint"}
 )
 """Only the edits of these commands and levels tell what the user wants."""
 
@@ -205,7 +207,7 @@ def _carry_out(session: Session, call: Call) -> Outcome | None:
     level, command = session.level, call.command
     if refusal := session.client.refusal(command.level, command.name):
         raise Refused(refusal)
-    is_visit = command.level == CONFIGURE and level != CONFIGURE
+    is_visit = not _DRAFTERS.isdisjoint((command.level, command.path)) and level != CONFIGURE
     if command.level == EVERYWHERE and call.level:
         return _from(session, call)
     try:

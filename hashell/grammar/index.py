@@ -29,6 +29,8 @@ resource ban commands.resource.move Keep a resource away from a node.
 resource cleanup commands.resource.failures Clear the failures of resources.
 resource clear commands.resource.move Delete the constraints that move and ban created.
 resource constraints commands.resource.show List the constraints that concern a resource.
+resource create commands.resource.define Add a resource.
+resource delete commands.resource.define Stop and delete resources.
 resource demote commands.resource.start_stop Demote all instances of a promotable clone.
 resource failback commands.resource.failback Move resources home, or set their failback policy.
 resource failcount commands.resource.failures Show, set or clear the fail counts of a resource.
@@ -53,6 +55,7 @@ resource trace commands.resource.trace Let a shell agent log every step of an op
 resource tree commands.resource.tree Show what a resource needs and what needs it.
 resource unmanage commands.resource.start_stop Keep the cluster from starting or stopping resources.
 resource untrace commands.resource.trace End the tracing of an agent.
+resource update commands.resource.define Change the settings of a resource.
 resource utilization commands.resource.parameters Set, delete or show the capacity a primitive needs.
 resource why commands.resource.show Explain why a resource runs where it does.
 node attribute commands.node.attributes Set, delete or show a permanent attribute of a node.
@@ -239,6 +242,7 @@ SHORT_FORMS: Final = {
     "cleanup": ("resource", "cleanup"),
     "clear": ("resource", "clear"),
     "constraints": ("resource", "constraints"),
+    "create": ("resource", "create"),
     "demote": ("resource", "demote"),
     "exclude": ("history", "exclude"),
     "failcount": ("resource", "failcount"),

@@ -29,8 +29,9 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Pro
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.cib.references import children_of
+from hashelld.model.ids import ResourceId
 from hashelld.model.options import meta_attribute, operation_attribute
-from hashelld.model.resource import value_of
+from hashelld.model.resource import Group, value_of
 from hashelld.model.secrecy.names import STARS
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import stated
@@ -72,7 +73,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
     done = _done(session, keyword, statements, edits, is_again=bool(again))
     if group:
         edits += _joining(apply(base, edits), group, statements[0].objects[0].id)
-        done = f"{done.removesuffix('.')}, as a member of {group}."
+        done = f"{done.removesuffix('.')}, as a member of {'' if base.find(group) else 'the new group '}{group}."
     more_edits = following(session.draft.cib, edits)
     before = session.draft.cib
     said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
@@ -86,6 +87,8 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
 
 def _joining(cib: Cib, group: str, name: str) -> tuple[Edit, ...]:
     """A line that is typed again in a draft finds its primitive in the group."""
+    if cib.find(group) is None:
+        return (Put(Group(id=ResourceId(group), members=(ResourceId(name),))),)
     return () if name in children_of(cib.find(group)) else attempt(lambda: group_add(cib, group, (name,)))
 
 
