@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Annotated, Final
 
 from msgspec.structs import replace
@@ -11,6 +10,7 @@ from hashell.commands.configure.show import configure_show
 from hashell.commands.incidents import history_fencings
 from hashell.commands.node.fence import Off, Reboot, node_clearstate, node_fence, node_fence_history
 from hashell.commands.ra import ra_info, ra_list
+from hashell.commands.resource.define import words_of
 from hashell.commands.resource.failures import resource_cleanup
 from hashell.commands.resource.start_stop import resource_start, resource_stop
 from hashell.compat.pcs import in_levels
@@ -30,14 +30,6 @@ LEVEL: Final = "stonith"
 _NO_DEVICE: Final = "There is no fencing device → stonith create"
 
 
-def _offered(name: str, scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return in_levels.offered(scope, (LEVEL, name, *before))
-
-
-def _words_of(name: str, meaning: str = "") -> Kind:
-    return Kind(name="word", help=meaning, offer=partial(_offered, name), is_value=True)
-
-
 def _nodes_and_devices(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [*node_candidates(scope, before), *device_candidates(scope, before)]
 
@@ -51,9 +43,9 @@ NodeOrDevice = Annotated[
 FenceAgent = Annotated[str, Kind(name="agent", help="such as fence_ipmilan", offer=fence_agent_candidates)]
 NewDevice = Annotated[str, word("a name for the device, such as fence-node1")]
 Filter = Annotated[str, word("a part of the agent's name, such as ipmi", offer=fence_agent_candidates)]
-NewSetting = Annotated[str, _words_of("create", "NAME=VALUE; after op monitor or meta, their options")]
-Setting = Annotated[str, _words_of("update", "NAME=VALUE; NAME= removes a parameter")]
-LevelWord = Annotated[str, _words_of("level")]
+NewSetting = Annotated[str, words_of("stonith create", "NAME=VALUE; after op monitor or meta, their options")]
+Setting = Annotated[str, words_of("stonith update", "NAME=VALUE; NAME= removes a parameter")]
+LevelWord = Annotated[str, words_of("stonith level")]
 Local = Annotated[bool, flag("ask only from this node, without ssh")]
 
 
@@ -164,7 +156,7 @@ def stonith_disable(session: Session, device: DeviceRef, *more: DeviceRef) -> Ou
 def stonith_cleanup(session: Session, device: DeviceRef | None = None, node: NodeRef | None = None) -> Outcome:
     """Clear the failures of a fencing device.
 
-    It is the same as `resource cleanup`. Without a device, it clears the failures of all resources, as pcs does.
+    It is the same as `resource cleanup`. Without a device, it clears the failures of all resources.
     """
     return resource_cleanup(session, device, node)
 

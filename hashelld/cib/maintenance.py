@@ -12,8 +12,8 @@ from hashelld.model.resource import value_of
 
 
 MAINTENANCE: Final = "maintenance"
-KEEP_RUNNING: Final = "ON"
-"""With this value of `MAINTENANCE`, a primitive keeps running when it is deleted. Commands otherwise write "true".
+KEEP_RUNNING: Final = "oN"
+"""With this value of `MAINTENANCE`, a primitive keeps running when it is deleted. Nobody else spells it like this.
 
 So whoever ends the maintenance also ends that.
 """

@@ -325,7 +325,7 @@ class Coverage:
             return "it is in no host list", self._how_to_list(target)
         started = [one.id for one in mine if not one.is_stopped and not stopped_by(cib, one.id)]
         if not started:
-            return stated((one.id for one in mine), "is stopped"), f"run resource start {mine[0].id}"
+            return stated((one.id for one in mine), "is stopped"), f"run stonith enable {mine[0].id}"
         if owners_of(cib, target, self._caller()).keys() >= set(started):
             return stated(started, "does not have its plug or address"), self._how_to_list(target)
         if any(not named_hosts(one.agent, one.parameters) for one in mine) and len(started) > 1:

@@ -188,6 +188,7 @@ STASHED = WEB + "primitive power stonith:fence_apc params ip=1 pcmk_host_list=no
     [
         "stonith update power password=geheim",
         "stonith update power passwd=geheim",
+        "resource update power password=geheim",
         "resource param power set password geheim",
         "configure set power.password geheim",
         "configure update primitive power stonith:fence_apc params ip=1 password=geheim",

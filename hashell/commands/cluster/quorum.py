@@ -38,8 +38,9 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
     elif not quorum.has_quorum and quorum.decision == "quorum":
         verdict = f"{verdict}; but no DC is elected"
     needed = f", {quorum.needed} needed" if quorum.needed else ""
+    dc = f", the DC is {status.dc}" if status.dc else ""
     rows = [
-        ("quorum", f"yes, the DC is {status.dc}" if quorum.has_quorum else "NO"),
+        ("quorum", f"yes{dc}" if quorum.has_quorum else "NO"),
         ("verdict", verdict),
         ("votes", f"{quorum.votes} of {quorum.total} expected{needed}"),
         ("rule", quorum.rule),

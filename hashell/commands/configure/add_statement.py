@@ -37,10 +37,13 @@ from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import stated
 
 
-def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, group: str = "") -> Outcome:
+def add(
+    session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, group: str = "", created: str = ""
+) -> Outcome:
     """Put into the draft what a statement says, given by its keyword and the rest of the line.
 
-    A primitive joins `group` in the same change, so that it never starts on another node.
+    A primitive joins `group` in the same change, so that it never starts on another node. `resource create` gives
+    its name as `created`: it then always gets its monitors.
     """
     names = rest.split()
     if keyword in DEFAULT_SETS and all(name.startswith("-") and "=" not in name for name in names):
@@ -51,7 +54,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
     # In a script, an id that is defined twice is more likely a mistake than a correction.
     again = set() if session.options.is_script else redefined(session.draft.cib, statements, session.uncommitted_ids())
     base = _without(session, statements, again if mode is Mode.CREATE else set())
-    adds_monitors = typed_monitors.may_add(session, statements)
+    adds_monitors = bool(created) or typed_monitors.may_add(session, statements)
     if adds_monitors:
         base, statements[0] = typed_monitors.making_room(session, base, statements[0])
     edits, more = lower(statements, base, mode, resolver(session), is_forced=force)
@@ -70,13 +73,13 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
         agreed, overruled = agreeing(base, after, (item for one in statements for item in one.objects))
         edits, left_out = edits if agreed == after else difference(base, agreed), (*left_out, *overruled)
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
-    done = _done(session, keyword, statements, edits, is_again=bool(again))
+    done = f"Added {created}." if created else _done(session, keyword, statements, edits, is_again=bool(again))
     if group:
         edits += _joining(apply(base, edits), group, statements[0].objects[0].id)
         done = f"{done.removesuffix('.')}, as a member of {'' if base.find(group) else 'the new group '}{group}."
     more_edits = following(session.draft.cib, edits)
     before = session.draft.cib
-    said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
+    said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted="" if created else done)
     if adds_monitors:
         said = typed_monitors.with_losses(said, before, apply(base, edits), statements[0])
     return replace(

@@ -8,14 +8,15 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.compat.pcs.job import is_device
 from hashell.grammar.scope import AgentSource
-from hashell.grammar.words import join
+from hashell.grammar.words import join, quote
 from hashell.language.format import format_object
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties, key_of
 from hashelld.cib.moves import PREFER, is_ban, is_move
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Resource, pairs_of
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Resource, pairs_of
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.secrecy.values import masked
 
@@ -41,7 +42,11 @@ def commands(before: Cib, after: Cib, agents: AgentSource) -> list[str]:
     old, new = ({key_of(o): o for o in cib.objects} for cib in (before, after))
     gone = [old[key] for key in old if key not in new]
     made = [new[key] for key in new if key not in old]
-    found = dict.fromkeys(line for one in made for line in _created(one, agents))
+    if len(added := [one for one in made if not isinstance(one, Group)]) == 1 and not (gone or is_device(added[0])):
+        group = after.parent_of(added[0].id)
+        if isinstance(group, Group) and group.members[-1] == added[0].id:
+            return [f"{_created(added[0], agents)} --group {group.id}"]
+    found = dict.fromkeys(_created(one, agents) for one in made)
     if not any(isinstance(one, Clone) for one in made) and not any(isinstance(one, Resource) for one in gone):
         # Otherwise these are consequences that hashell's command has, too.
         found |= dict.fromkeys(line for key in new if key in old for line in _changed(old[key], new[key]))
@@ -53,6 +58,9 @@ def commands(before: Cib, after: Cib, agents: AgentSource) -> list[str]:
 def _deleted(gone: list[Object], after: Cib) -> Iterator[str]:
     rest: list[str] = []
     resources = [one for one in gone if isinstance(one, Resource)]
+    if any(isinstance(one, Primitive) for one in gone):
+        yield join([_level(resources[0]), "delete", *(one.id for one in resources)])
+        return
     for one in resources or gone:
         if isinstance(one, Location) and is_move(one.id):
             yield join(["resource", "clear", one.resource or ""])
@@ -66,26 +74,27 @@ def _deleted(gone: list[Object], after: Cib) -> Iterator[str]:
         yield join(["configure", "delete", *rest, *(["--cascade"] if resources else [])])
 
 
-def _created(item: Object, agents: AgentSource) -> Iterator[str]:
+def _created(item: Object, agents: AgentSource) -> str:
     if isinstance(item, Location) and item.resource and item.node:
         if is_ban(item):
-            yield join(["resource", "ban", item.resource, item.node])
-            return
+            return join(["resource", "ban", item.resource, item.node])
         if item.id.startswith(PREFER):
-            yield join(["resource", "move", item.resource, item.node, "--keep"])
-            return
+            return join(["resource", "move", item.resource, item.node, "--keep"])
     if isinstance(item, Properties) and item.id in DEFAULT_SETS.values() and not item.set.rules:
-        yield join(["configure", item.kind, *(f"{pair.name}={pair.value}" for pair in item.set.pairs)])
-        return
+        return join(["configure", item.kind, *(f"{pair.name}={pair.value}" for pair in item.set.pairs)])
     brief = _without_advice(item, agents) if isinstance(item, Primitive) else item
-    text = format_object(masked(brief))
-    yield "configure " + " ".join(line.strip().rstrip("\\").rstrip() for line in text.splitlines())
-    if isinstance(item, Primitive) and isinstance(brief, Primitive) and len(brief.operations) < len(item.operations):
-        yield join(["configure", "default-timeouts", item.id])
+    text = " ".join(line.strip().rstrip("\\").rstrip() for line in format_object(masked(brief)).splitlines())
+    if not isinstance(item, Primitive):
+        return f"configure {text}"
+    return f"{_level(item)} create {text.removeprefix('primitive ').replace(' params ', ' ', 1)}"
+
+
+def _level(item: Object) -> str:
+    return "stonith" if is_device(item) else "resource"
 
 
 def _without_advice(primitive: Primitive, agents: AgentSource) -> Primitive:
-    """Without the operations that are just as the agent advises: hashell has one command for them all."""
+    """Without the operations that are just as the agent advises: hashelld follows that advice by itself."""
     metadata = None if primitive.agent is None else agents.metadata(primitive.agent)
     advised = {} if metadata is None else {one.name: one.timeout for one in metadata.actions}
     kept = tuple(
@@ -114,8 +123,8 @@ def _values(old: Object, new: Object) -> Iterator[str]:
         case Properties(), Properties():
             yield from _options(old, new)
         case (Primitive() | Group() | Clone() | Bundle(), Primitive() | Group() | Clone() | Bundle()):
-            yield from _differences(old.params, new.params, "resource param", new.id)
-            yield from _differences(old.meta, new.meta, "resource meta", new.id, _SWITCHES)
+            yield from _differences(old.params, new.params, f"{_level(new)} update {new.id}", new.id)
+            yield from _differences(old.meta, new.meta, f"{_level(new)} update {new.id} meta", new.id, _SWITCHES)
             if isinstance(old, Primitive) and isinstance(new, Primitive):
                 yield from _differences(old.utilization, new.utilization, "resource utilization", new.id)
                 yield from _monitors(old, new)
@@ -128,8 +137,6 @@ def _values(old: Object, new: Object) -> Iterator[str]:
 def _is_explained(old: Object, new: Object) -> bool:
     """Do the fields that have commands of their own tell the whole difference?"""
     match old, new:
-        case Node(), Node():
-            return True
         case Properties(), Properties():
             return old.set.rules == new.set.rules
         case Primitive(), Primitive():
@@ -155,7 +162,9 @@ def _differences(
         value = now.get(key)
         verb = (shorter or {}).get((key, value))
         if verb is not None:
-            yield join([command.partition(" ")[0], verb, name])
+            yield join(["node" if shorter is _STATES else "resource", verb, name])
+        elif command.split()[1] == "update":
+            yield f"{command} {key}={quote(masked_value(key, value)) if value else ''}"
         elif value is None:
             yield f"{command} {join([name, 'delete', key])}"
         else:
@@ -175,10 +184,9 @@ def _options(old: Properties, new: Properties) -> Iterator[str]:
 
 
 def _monitors(old: Primitive, new: Primitive) -> Iterator[str]:
-    added: tuple[Operation, ...] = new.operations[len(old.operations) :]
     if old.operations != new.operations[: len(old.operations)]:
         return
-    for one in added:
+    for one in new.operations[len(old.operations) :]:
         role = f":{one.option('role')}" if one.option("role") else ""
         timeout = f":{one.option('timeout')}" if one.option("timeout") else ""
         if one.name == "monitor":

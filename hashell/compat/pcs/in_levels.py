@@ -1,4 +1,4 @@
-"""The changes of the levels `constraint` and `stonith`.
+"""The changes of the levels `constraint` and `stonith`, and `resource update`.
 
 The words and the edit are those of pcs. The checks, the questions and the answer are those of hashell's other commands.
 """
@@ -22,8 +22,8 @@ from hashell.grammar.offers import Hint
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message
 from hashell.session.session import Session
-from hashelld.cib.document import Cib
-from hashelld.cib.edit import Delete, Edit, EditRefused, Put
+from hashelld.cib.document import Cib, key_of
+from hashelld.cib.edit import EditRefused
 from hashelld.model.constraint import Constraint
 from hashelld.model.wording import listed
 
@@ -54,7 +54,7 @@ def change(session: Session, words: tuple[str, ...], *options: str) -> Message:
     is_drafted = session.level == CONFIGURE
     try:
         job = job_of(session, row, Line(rest, admitted(row, rest, given)))
-        job = replace(job, cib=session.draft.cib) if is_drafted else job
+        job = replace(job, cib=session.draft.cib if is_drafted else job.cib, is_own=True)
         changed = function_of(row)(job)
     except PcsUsage as wrong:
         text = str(wrong) or f"these are not the words of {' '.join(words[:2])}"
@@ -63,7 +63,7 @@ def change(session: Session, words: tuple[str, ...], *options: str) -> Message:
         raise Refused("\n".join(refusal.messages) if isinstance(refusal, PcsRefused) else str(refusal)) from None
     assert isinstance(changed, Changed), f"{row.path} changes the configuration"
     edits = difference(job.cib, changed.cib)
-    text = "\n".join(_told(job.cib, changed.cib, edits))
+    text = "\n".join(_told(job.cib, changed.cib))
     return noted((change_draft if is_drafted else set_at_once)(session, edits, text), changed.notes)
 
 
@@ -80,14 +80,15 @@ def _usages(command: tuple[str, ...]) -> Iterator[str]:
             yield from (f"{row.path} {form}" for form in row.arguments.split(" | "))
 
 
-def _told(before: Cib, after: Cib, edits: tuple[Edit, ...]) -> Iterator[str]:
+def _told(before: Cib, after: Cib) -> Iterator[str]:
     """What is deleted, changed and added. A constraint is put into words, so that the user can check its direction."""
     from hashell.configuration.constraint_words import meaning_of
 
-    if gone := [one.id for one in edits if isinstance(one, Delete)]:
+    old, new = ({key_of(one): one for one in cib.objects} for cib in (before, after))
+    if gone := [one.id for key, one in old.items() if key not in new]:
         yield f"Deleted {listed(gone)}."
-    for made in (one.object for one in edits if isinstance(one, Put)):
-        verb = "Added" if before.find(made.id) is None else "Changed"
+    for made in (one for key, one in new.items() if one != old.get(key)):
+        verb = "Changed" if key_of(made) in old else "Added"
         yield f"{verb} {made.id}: {meaning_of(after, made)}." if isinstance(made, Constraint) else f"{verb} {made.id}."
 
 

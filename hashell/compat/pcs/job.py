@@ -34,6 +34,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     agents: AgentSource
     is_file: bool = False
     """The line is for a CIB file, not for a cluster."""
+    is_own: bool = False
+    """The line is a command of hashell. It keeps the options of an operation that it does not name; pcs drops them."""
     view: Callable[[], ClusterView] = _no_view
     """The state of the cluster; it is asked only if it is needed."""
     software: str = ""

@@ -1,4 +1,4 @@
-"""A change that dissolves a running group needs a confirmation, also in a script: its members would drift apart."""
+"""A change that frees running members of a group needs a confirmation, also in a script: they would drift apart."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Delete
+from hashelld.cib.edit import touched
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
 from hashelld.model.unplannable import Unplannable
@@ -17,16 +17,15 @@ from hashelld.model.wording import listed
 
 
 def drift_warning(session: Session, intent: Intent) -> str:
-    """Which running groups a change dissolves, and what the cluster then does; else empty.
+    """Which running groups a change dissolves or shrinks, and what the cluster then does; else empty.
 
-    Whoever types `ungroup`, or uses another cluster's program, means just that. They are asked only if a member would
-    move or stop at once.
+    Whoever types `ungroup` or `modgroup`, or uses another cluster's program, means just that. They are asked only if a
+    member would move or stop at once.
     """
-    deleted = [edit.id for edit in intent.edits if isinstance(edit, Delete)]
-    if not (deleted and session.client.has_cluster) or session.is_in_procedure:
+    if not (intent.edits and session.client.has_cluster) or session.is_in_procedure:
         return ""
     cib = session.applied().cib
-    if not (groups := [one for one in map(cib.find, deleted) if isinstance(one, Group)]):
+    if not (groups := [one for one in map(cib.find, sorted(touched(intent.edits))) if isinstance(one, Group)]):
         return ""
     from hashell.configuration.gate.sentences import would
     from hashell.planning.forecast.consequences import forecast
@@ -41,10 +40,11 @@ def drift_warning(session: Session, intent: Intent) -> str:
     except (HashellError, Unplannable):
         return ""
     options = session.options
-    is_meant = options.is_crm or options.is_force_given is not None or "ungroup" in session.command_line.split()[:2]
+    is_typed = not {"ungroup", "modgroup"}.isdisjoint(session.command_line.split()[:2])
+    is_meant = options.is_crm or options.is_force_given is not None or is_typed
     disturbed = {without_number(one.resource) for one in planned.changes}
     told = [
-        f"The group {group} is running. Without it, {listed(members)} may end up on different nodes."
+        f"The group {group} is running. After this, {listed(members)} may end up on different nodes."
         for group, members in loose.items()
         if not (is_meant and disturbed.isdisjoint(members))
     ]

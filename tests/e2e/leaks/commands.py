@@ -41,6 +41,8 @@ AIMED: Final[dict[str, tuple[str | tuple[str, ...], ...]]] = {
         "node status-attr node1 set other_password {secret}",
     ),
     "cluster health": ("cluster health --fencing", "cluster health --fencing --local"),
+    "resource create": ("resource create y ocf:test:Web port=1 password={secret}",),
+    "resource update": ("resource update web password={secret}",),
     "stonith create": ("stonith create g fence_test password={secret} --force",),
     "stonith update": ("stonith update power password={secret} --dry-run",),
     "stonith config": ("stonith config power",),

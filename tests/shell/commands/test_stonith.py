@@ -46,6 +46,7 @@ def test_a_device_does_not_count_while_fencing_is_off_or_it_is_disabled():
     shell.run("stonith disable pdu --force --yes")
     shown = shell.run("stonith")
     assert shown.told[1][1].startswith("nothing would fence it")
+    assert "resource start" not in str(shown)
     assert "pdu is disabled → stonith enable pdu" in shown.note
     shell.run("stonith enable pdu")
     shell.run("configure property stonith-enabled=false")

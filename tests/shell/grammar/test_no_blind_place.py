@@ -31,6 +31,7 @@ ONLY_A_HINT = {
     "cluster join TOKEN": "pasted from another node",
     "cluster qdisk --cluster": "the name of a cluster that may not exist yet",
     "configure rename NEW": "a new name",
+    "resource create NAME": "a new name",
     "stonith create NAME": "a new name",
     "web NAME": "a new name, or the id of a token that only the web service knows",
 }

@@ -39,6 +39,15 @@ _OFF = "unplug n2"
 _NO_PAIR = "node show n3"
 
 RESOURCES = (
+    acts("resource create new ocf:test:Dummy"),
+    acts("resource create new ocf:test:Dummy --group shop"),
+    acts("resource create new ocf:test:Dummy --group apps"),
+    acts("resource update web port=81"),
+    acts("resource update shop meta target-role=Stopped"),
+    acts("resource delete disk"),
+    acts("resource delete shop"),
+    acts("resource delete caches dbs"),
+    rests("resource delete vm --keep-running"),
     acts("resource start idle"),
     acts("resource start shop", "resource stop shop"),
     acts("resource start disk lone", "resource stop disk lone"),

@@ -90,7 +90,7 @@ def location(job: Job) -> Changed:
     for word in nodes:
         node, equals, given = word.partition("=")
         if equals and node in _OPTIONS and job.cib.node(NodeId(node)) is None:
-            raise PcsRefused(f"'{node}' is not a node: write NODE=SCORE, or use 'pcs constraint location add'")
+            raise PcsRefused(f"'{node}' is not a node: write NODE=SCORE, or use 'constraint location add'")
         score = score_of(given if equals else INFINITY)
         if verb == "avoids":
             score = score[1:] if score.startswith("-") else f"-{score.lstrip('+')}"

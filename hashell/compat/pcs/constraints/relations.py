@@ -81,9 +81,7 @@ def order(job: Job) -> Changed:
     """`constraint order [ACTION] A then [ACTION] B [kind=…]`."""
     words = [_SYMMETRY.get(word, word) if job.cib.find(word) is None else word for word in job.words]
     if words.count("then") > 1:
-        raise PcsUsage(
-            "Multiple 'then's cannot be specified. Use 'pcs constraint order set' for more than two resources."
-        )
+        raise PcsUsage("Multiple 'then's cannot be specified. Use 'constraint order set' for more than two resources.")
     if "then" not in words:
         raise PcsUsage
     at = words.index("then")

@@ -71,7 +71,7 @@ def update(job: Job) -> Changed:
         emptied = [name for name, value in params.items() if not value]
         _refuse_emptied(job, known, found, emptied, kind)
     typed = (
-        actions.check(actions.typed(given["op"], may_be_bare=True), None, is_forced=job.is_forced)
+        actions.check(actions.typed(given["op"], may_be_bare=not job.is_own), None, is_forced=job.is_forced)
         if "op" in given
         else []
     )
@@ -79,7 +79,7 @@ def update(job: Job) -> Changed:
         found,
         params=with_values(found.params, params),
         meta=with_values(found.meta, meta),
-        operations=_operations(found, typed),
+        operations=_operations(job, found, typed),
     )
     return Changed(put(job.cib, changed), agents.validated(job, changed, known))
 
@@ -94,7 +94,7 @@ def _refuse_emptied(job: Job, known: Metadata | None, primitive: Primitive, empt
         raise PcsRefused(*(f"required {kind} option '{one}' is missing, use --force to override" for one in needed))
 
 
-def _operations(primitive: Primitive, typed: list[Options]) -> tuple[Operation, ...]:
+def _operations(job: Job, primitive: Primitive, typed: list[Options]) -> tuple[Operation, ...]:
     """The operations; each typed one takes the place of the first of its name (and of its role, if it has one)."""
     operations = list(primitive.operations)
     for one in typed:
@@ -102,12 +102,20 @@ def _operations(primitive: Primitive, typed: list[Options]) -> tuple[Operation, 
         others = [other for i, other in enumerate(operations) if i != at]
         taken = [actions.id_of(primitive.id, other) for other in others]
         made = actions.operation(primitive.id, one, taken)
+        if job.is_own and at is not None:
+            made = _merged(operations[at], one)
         _refuse_equal(primitive, others, made)
         if at is None:
             operations.append(made)
         else:
             operations[at] = made
     return tuple(operations)
+
+
+def _merged(old: Operation, typed: Options) -> Operation:
+    made = actions.operation("", {"name": old.name, **{one.name: one.value or "" for one in old.options}, **typed})
+    level = {LEVEL: typed[LEVEL]} if LEVEL in typed else {}
+    return replace(old, options=made.options, params=with_values(old.params, level))
 
 
 def _place(operations: list[Operation], wanted: Options) -> int | None:

@@ -32,7 +32,10 @@ OWN = "hashell's own command: "
         ("cluster verify", "configure verify"),
         ("resource disable web", "resource stop web"),
         ("property set no-quorum-policy=ignore", "configure property no-quorum-policy=ignore"),
-        ("resource meta web priority=3", "resource meta web set priority 3"),
+        ("resource meta web priority=3", "resource update web meta priority=3"),
+        ("resource update web port=81", "resource update web port=81"),
+        ("resource update web port= --force", "resource update web port="),
+        ("resource delete apps --force", "resource delete cache queue apps"),
         ("constraint location cache prefers node1=5", "configure location location-cache-node1-5 cache 5: node1"),
     ],
 )
@@ -54,9 +57,12 @@ def test_the_own_commands_do_the_same():
     assert isinstance(made, Primitive)
     assert isinstance(same, Primitive)
     assert (made.params, made.meta) == (same.params, same.meta)
-    assert [(one.name, one.option("timeout")) for one in made.operations] == [
+    assert [(one.name, one.option("timeout")) for one in made.operations if one.interval_ms] == [
         (one.name, one.option("timeout")) for one in same.operations
     ]
+    assert by_own.client.cib.find("g") == by_pcs.client.cib.find("g")
+    assert len(found.notes) == 1
+    assert found.notes[0].startswith(f"{OWN}resource create shop ocf:test:Web port=81 ")
 
 
 def test_wait_waits_until_it_is_done():
