@@ -187,6 +187,13 @@ def test_a_change_of_mind_after_an_interruption_leaves_no_trace():
     assert site.nodes("web") == []
 
 
+@pytest.mark.parametrize("value", ["ON", "On", "on", "true"])
+def test_no_maintenance_of_a_user_lets_a_deleted_resource_run_on(value):
+    site = site_after(f"resource meta lone set maintenance {value}")
+    site.do("configure delete lone --force")
+    assert site.nodes("lone") == []
+
+
 def test_undo_takes_the_running_service_back():
     site = site_after()
     cib, begun_ms = site.session().applied().cib, site.world.timeline.now

@@ -13,9 +13,9 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
-from hashelld.cib.resources import with_members
+from hashelld.cib.resources import members_of, with_members
 from hashelld.model.constraint import Colocation, Order
-from hashelld.model.resource import Primitive
+from hashelld.model.resource import Group, Primitive
 from hashelld.model.wording import listed
 
 
@@ -89,7 +89,7 @@ def resource_delete(
     """Stop and delete resources.
 
     Their constraints are deleted, too, and so are the members of a group or clone. Without --cascade, you have to
-    confirm that for members, orders and colocations. For --keep-running, see `configure delete`.
+    confirm that for members, orders and colocations, and if later members of its group stay: they may need it.
     """
     named, cib = (resource, *more), session.cib()
     if keep_running:
@@ -97,6 +97,9 @@ def resource_delete(
     said = configure_delete(session, *sorted(with_members(cib, named)), cascade=True)
     after = session.draft.cib
     others = (one for one in cib.objects if isinstance(one, Primitive | Order | Colocation) and one.id not in named)
-    if not cascade and session.level != CONFIGURE and (lost := [one.id for one in others if after.find(one.id) != one]):
+    lost = [one.id for one in others if after.find(one.id) != one]
+    groups = (one for one in after.resources if isinstance(one, Group))
+    lost += (one.id for one in groups if one.members != tuple(members_of(cib, one.id))[: len(one.members)])
+    if lost and not cascade and session.level != CONFIGURE:
         session.intend(edits=difference(cib, after), question=f"This also deletes or changes {listed(lost)}. Go on?")
     return said

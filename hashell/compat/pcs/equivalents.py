@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import islice
 from typing import Final
 
 from msgspec.structs import replace
@@ -51,7 +50,7 @@ def commands(before: Cib, after: Cib, agents: AgentSource) -> list[str]:
         # Otherwise these are consequences that hashell's command has, too.
         found |= dict.fromkeys(line for key in new if key in old for line in _changed(old[key], new[key]))
     found |= dict.fromkeys(_deleted(gone, after))
-    shown = list(islice(found, _SHOWN_MAX))
+    shown = list(found)[:_SHOWN_MAX]
     return [*shown, "…"] if len(found) > _SHOWN_MAX else shown
 
 
@@ -194,9 +193,7 @@ def _monitors(old: Primitive, new: Primitive) -> Iterator[str]:
 
 
 def _members(old: Group, new: Group) -> Iterator[str]:
-    added = [one for one in new.members if one not in old.members]
-    gone = [one for one in old.members if one not in new.members]
-    if added:
+    if added := [one for one in new.members if one not in old.members]:
         yield join(["configure", "modgroup", new.id, "add", *added])
-    if gone:
+    if gone := [one for one in old.members if one not in new.members]:
         yield join(["configure", "modgroup", new.id, "remove", *gone])

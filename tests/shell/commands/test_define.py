@@ -70,13 +70,14 @@ def test_a_script_that_forces_a_resource_into_a_file_gets_a_monitor(run):
         ("resource update dbs fake=3", "resource update dbs meta NAME=VALUE"),
         ("resource delete apps", "also deletes or changes cache and queue"),
         ("resource delete web", "also deletes or changes db-first"),
-        ("constraint location web prefers score=5 node1", ""),
+        ("resource delete cache", "also deletes or changes apps"),
+        ("constraint location web prefers score=5 node1", "is not a node|no resource or node"),
         ("constraint order web then apps then dbs", "constraint order set"),
     ],
 )
 def test_a_refusal_changes_nothing_and_does_not_name_pcs(line: str, text: str):
     shell = Shell(TIED)
-    with pytest.raises(HashellError, match=text or None) as refusal:
+    with pytest.raises(HashellError, match=text) as refusal:
         shell.run(line)
     assert "pcs" not in str(refusal.value)
     assert (shell.client.serial, shell.session.is_dirty) == (1, False)

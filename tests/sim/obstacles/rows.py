@@ -155,7 +155,7 @@ ROWS = (
     _once("configure; primitive new ocf:test:Dummy; commit", _new_runs, _FOR_NEW),
     _once("configure delete lone-home lone --force", lambda site, _: not site.nodes("lone"), _FOR_NEW),
     _once("resource create new ocf:test:Dummy", _new_runs, _FOR_NEW),
-    _once("resource update front meta target-role=Stopped", _is_stopped, _FEW),
+    _once("resource update web meta target-role=Stopped", _is_stopped, _FEW),
     _once("resource delete lone --force", lambda site, _: not site.nodes("lone"), _FOR_NEW),
     _once("apply {folder}/new.crm", _new_runs, _FOR_NEW),
     _once("script run new", _new_runs, _FOR_NEW),

@@ -98,7 +98,7 @@ def test_update_writes_an_object_anew() -> None:
     shell = Shell()
     shell.run("configure update primitive web ocf:test:Web params port=81 op monitor interval=11s timeout=20s")
     assert "port=81" in text(shell, "configure show web")
-    shell.run("configure update group apps queue")
+    shell.run("configure update group apps queue --yes")
     assert text(shell, "configure show apps") == "group apps queue\n"
     shell.run("configure update primitive more ocf:test:Dummy")
     assert text(shell, "configure show more") == "primitive more ocf:test:Dummy op monitor interval=10s timeout=20s\n"

@@ -133,6 +133,7 @@ LOSING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
         "web",
     ),
     "configure modgroup": (("resource stop queue", "configure modgroup apps add web"), "web"),
+    "resource delete": (("resource delete web",), "web"),
     "configure delete": (("configure delete web --cascade",), "web"),
     "configure commit": (("configure", "set web.meta.target-role Stopped", "commit"), "web"),
     "configure revert": (("node standby --all", "node online --all", "configure revert -1"), _ALL),

@@ -125,7 +125,7 @@ def test_a_terminal_is_asked_before_a_service_runs_nowhere(path: str, tmp_path: 
     with pytest.raises(Refused, match="Nothing was done"):
         shell.run(line)
     (question,) = shell.questions
-    asked = "is running. Stop and delete it?" if path == "configure delete" else "would run nowhere. "
+    asked = "is running. Stop and delete it?" if path.endswith(" delete") else "would run nowhere. "
     assert question.startswith(f"{lost} {asked}")
     assert state(shell, tmp_path) == before
 
