@@ -99,7 +99,7 @@ def resource_delete(
     others = (one for one in cib.objects if isinstance(one, Primitive | Order | Colocation) and one.id not in named)
     lost = [one.id for one in others if after.find(one.id) != one]
     groups = (one for one in after.resources if isinstance(one, Group))
-    lost += (one.id for one in groups if one.members != tuple(members_of(cib, one.id))[: len(one.members)])
+    lost += (one.id for one in groups if one.members != members_of(cib, one.id)[: len(one.members)])
     if lost and not cascade and session.level != CONFIGURE:
         session.intend(edits=difference(cib, after), question=f"This also deletes or changes {listed(lost)}. Go on?")
     return said
