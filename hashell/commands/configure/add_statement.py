@@ -29,17 +29,21 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Pro
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.cib.references import children_of
+from hashelld.model.ids import ResourceId
 from hashelld.model.options import meta_attribute, operation_attribute
-from hashelld.model.resource import value_of
+from hashelld.model.resource import Group, value_of
 from hashelld.model.secrecy.names import STARS
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import stated
 
 
-def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, group: str = "") -> Outcome:
+def add(
+    session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, group: str = "", created: str = ""
+) -> Outcome:
     """Put into the draft what a statement says, given by its keyword and the rest of the line.
 
-    A primitive joins `group` in the same change, so that it never starts on another node.
+    A primitive joins `group` in the same change, so that it never starts on another node. `resource create` gives
+    its name as `created`: it then always gets its monitors.
     """
     names = rest.split()
     if keyword in DEFAULT_SETS and all(name.startswith("-") and "=" not in name for name in names):
@@ -50,7 +54,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
     # In a script, an id that is defined twice is more likely a mistake than a correction.
     again = set() if session.options.is_script else redefined(session.draft.cib, statements, session.uncommitted_ids())
     base = _without(session, statements, again if mode is Mode.CREATE else set())
-    adds_monitors = typed_monitors.may_add(session, statements)
+    adds_monitors = bool(created) or typed_monitors.may_add(session, statements)
     if adds_monitors:
         base, statements[0] = typed_monitors.making_room(session, base, statements[0])
     edits, more = lower(statements, base, mode, resolver(session), is_forced=force)
@@ -69,13 +73,13 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
         agreed, overruled = agreeing(base, after, (item for one in statements for item in one.objects))
         edits, left_out = edits if agreed == after else difference(base, agreed), (*left_out, *overruled)
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
-    done = _done(session, keyword, statements, edits, is_again=bool(again))
+    done = f"Added {created}." if created else _done(session, keyword, statements, edits, is_again=bool(again))
     if group:
         edits += _joining(apply(base, edits), group, statements[0].objects[0].id)
-        done = f"{done.removesuffix('.')}, as a member of {group}."
+        done = f"{done.removesuffix('.')}, as a member of {'' if base.find(group) else 'the new group '}{group}."
     more_edits = following(session.draft.cib, edits)
     before = session.draft.cib
-    said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
+    said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted="" if created else done)
     if adds_monitors:
         said = typed_monitors.with_losses(said, before, apply(base, edits), statements[0])
     return replace(
@@ -86,6 +90,8 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE, *, 
 
 def _joining(cib: Cib, group: str, name: str) -> tuple[Edit, ...]:
     """A line that is typed again in a draft finds its primitive in the group."""
+    if cib.find(group) is None:
+        return (Put(Group(id=ResourceId(group), members=(ResourceId(name),))),)
     return () if name in children_of(cib.find(group)) else attempt(lambda: group_add(cib, group, (name,)))
 
 
