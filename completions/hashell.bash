@@ -2,7 +2,7 @@
 
 _hashell_top=$'resource\nnode\nconfigure\ncluster\ncib\nmaintenance\nhistory\nra\nscript\ntools\noptions\nacknowledge\napply\ncheck\ncompletion\ndemo\ndescribe\nevents\nfailback\nhelp\nmetrics\nmon\npcs\nreport\nschema\nsimulate\nstatus\nundo\nverify\nversion\nweb'
 declare -gA _hashell_levels=(
-    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrelease\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nutilization\nwhy\nhelp'
+    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ncreate\ndelete\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrelease\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nupdate\nutilization\nwhy\nhelp'
     ["node"]=$'attribute\nclearstate\ndelete\nfence\nfence-history\nmaintenance\nonline\npower\nready\nserver\nshow\nstandby\nstatus-attr\nutilization\nhelp'
     ["constraint"]=$'colocation\ndelete\nlist\nlocation\norder\nticket\nhelp'
     ["stonith"]=$'cleanup\nconfig\nconfirm\ncreate\ndelete\ndescribe\ndisable\nenable\nfence\nhistory\nlevel\nlist\nstatus\ntest\nupdate\nhelp'
@@ -20,6 +20,7 @@ declare -gA _hashell_resources=(
     ["resource ban"]=1
     ["resource clear"]=1
     ["resource constraints"]=1
+    ["resource delete"]=99
     ["resource demote"]=1
     ["resource failcount"]=1
     ["resource locate"]=99
@@ -39,6 +40,7 @@ declare -gA _hashell_resources=(
     ["resource stop"]=99
     ["resource tree"]=1
     ["resource unmanage"]=99
+    ["resource update"]=1
     ["resource why"]=1
     ["constraint list"]=99
     ["maintenance off"]=99
