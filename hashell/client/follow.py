@@ -14,6 +14,9 @@ from hashelld.wire.client import Changed
 
 STOP_S: Final = 3.0
 """How long `stop` waits by default. A thread that still waits for an answer then ends by itself."""
+RETRY_S: Final = 1.0
+ANSWER_MS: Final = 5_000
+"""Without a status for so long, a screen says that it is not current."""
 
 
 class Follower(ABC):
@@ -31,7 +34,7 @@ class Follower(ABC):
         self._retry_s = retry_s
         self._ended = threading.Event()
         self._woken = threading.Event()
-        self._thread = threading.Thread(target=self._run, name=name, daemon=True)
+        self._thread = threading.Thread(target=self.run, name=name, daemon=True)
 
     def start(self) -> None:
         """Start the thread."""
@@ -47,9 +50,9 @@ class Follower(ABC):
         """End the pause after a failure: the thread tries once more at once."""
         self._woken.set()
 
-    @abstractmethod
     def on_connected(self, client: Client) -> None:
         """Read the present state: what happened without a connection has no events."""
+        self.on_event(client, None)
 
     @abstractmethod
     def on_event(self, client: Client, event: Changed | None) -> None:
@@ -59,7 +62,8 @@ class Follower(ABC):
     def on_lost(self, error: Exception) -> None:
         """The state that was read last is not current."""
 
-    def _run(self) -> None:
+    def run(self) -> None:
+        """Follow in the caller's thread instead, until Ctrl-C or an error that `on_lost` raises."""
         while not self._ended.is_set():
             try:
                 with self._connect() as client:

@@ -86,7 +86,7 @@ def status(session: Session, *words: ViewOrName, watch: Flag = False) -> Outcome
     At a terminal, the status is folded to fit the screen: first what is well, then the lesser problems. Nothing is
     folded in a pipe or file, with --json, or if you give a name or a word that asks for details, such as `full`.
 
-    With --watch, the status is updated until you press Ctrl-C.
+    With --watch, the status is updated until you press Ctrl-C. While the daemon does not answer, it says NOT CURRENT.
     """
     views = tuple(word for word in words if word in _VIEW_WORDS)
     names = tuple(dict.fromkeys(name for word in words if word not in views for name in _named_by(session, word)))

@@ -26,6 +26,11 @@ def since(at_ms: int | None) -> str:
     return f"since {local_time(at_ms)}" if at_ms else ""
 
 
+def not_current(at_ms: int) -> str:
+    """The words before the reason why a screen still shows the state of this time."""
+    return f"NOT CURRENT: this is the state of {local_time(at_ms, TIME_OF_DAY)}. " if at_ms else "NOT CURRENT: "
+
+
 def without_today(text: str, now_ms: int) -> str:
     """Shorten today's times in a text to the time of day."""
     today = local_time(now_ms, DAY)

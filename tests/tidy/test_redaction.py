@@ -20,7 +20,7 @@ DRAWING = {
     "hashell.views.redaction.streams": "it is the way out",
     "hashell.views.progress": "it masks and cleans each text, then paints it",
     "hashell.terminal.follow": "it masks and cleans each event, then paints it",
-    "hashell.terminal.repeat": "it draws outcomes with `show`",
+    "hashell.terminal.repeat": "it draws outcomes with `written`, and masks and cleans each error",
     "hashell.terminal.mon.screen": "it prints the panes that it has drawn",
     "hashell.terminal.prompt.prompt": "it paints explanations and questions",
     "hashell.web.server.serve": "it prints the link with which its own user signs in",

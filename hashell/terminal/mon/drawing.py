@@ -18,7 +18,7 @@ from hashell.views.screenful import findings_within, folded, room_for_findings
 from hashell.views.status import head_lines
 from hashell.views.steps import fitting
 from hashell.views.theme import Style, Theme
-from hashell.views.times import TIME_OF_DAY, local_time
+from hashell.views.times import not_current
 from hashelld.model.controls import clean
 
 
@@ -114,8 +114,7 @@ def _head(monitor: Monitor, theme: Theme, rows: int) -> list[str]:
     """Quorum and DC; or in their place, why they are not known."""
     report = monitor.report
     if monitor.trouble:
-        when = "" if report is None else local_time(report.status.wall_ms, TIME_OF_DAY)
-        old = "" if report is None else f"NOT CURRENT: {f'this is the state of {when}. ' if when else ''}"
+        old = "" if report is None else not_current(report.status.wall_ms)
         lines = paragraph(theme, f"{old}{one_line(monitor.trouble)}")[: max(rows // 6, 1)]
         return [theme.paint(line, Style.BAD) for line in lines]
     if report is None:

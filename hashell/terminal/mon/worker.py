@@ -14,7 +14,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.client.follow import Follower
+from hashell.client.follow import ANSWER_MS, RETRY_S, Follower
 from hashell.client.port import Client
 from hashell.errors import HashellError, message_of
 from hashell.interrupts import Interruptible, raise_if_ending, uninterrupted
@@ -39,9 +39,6 @@ QUIET_S: Final = 3.0
 """Otherwise it is read this often: a daemon that was killed sends no event."""
 AGED_S: Final = 30.0
 """The report is made again after this time in any case: rules and findings depend on the time."""
-RETRY_S: Final = 1.0
-ANSWER_MS: Final = 5_000
-"""Without a status for so long, the screen says that it is not current."""
 BACKLOG: Final = 50
 
 Tell = Callable[[Told], None]

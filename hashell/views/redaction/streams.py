@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from typing import TextIO
 
 from hashell.errors import HashellError
 from hashelld.model.controls import clean
@@ -28,12 +29,13 @@ def complain(text: str) -> None:
     sys.stderr.flush()
 
 
-def complain_in_json(error: HashellError) -> None:
-    """Write an error to standard error, as one object of JSON."""
+def complain_in_json(error: HashellError, stream: TextIO | None = None) -> None:
+    """Write an error as one object of JSON, by default to standard error."""
     import json
 
     from msgspec.structs import asdict
 
     error.rewrite(masked_text)
     fields = {"schema": 1, "type": "error", "kind": error.kind, "exit_code": error.exit_code, "text": str(error)}
-    sys.stderr.write(f"{json.dumps({**fields, 'problems': [asdict(one) for one in error.problems]})}\n")
+    problems = [asdict(one) for one in error.problems]
+    print(json.dumps({**fields, "problems": problems}), file=stream or sys.stderr, flush=True)
