@@ -152,9 +152,12 @@ class DaemonSocket:
         return error
 
     def unreachable(self, problem: str) -> Unreachable:
-        """The error for a missing daemon, with advice."""
+        """The error for a missing or hung daemon, with advice."""
+        if problem not in (_MISSING, _NOBODY):
+            advice = "Ask another node. If it stays so, kill it with SIGKILL and start it again: its resources run on."
+            return Unreachable(f"hashelld at {self.path} runs, but {problem}. {advice}")
         if demo := demo_of(self.path):
-            return Unreachable(_missing_in_demo(demo, self.path, problem))
+            return Unreachable(_missing_in_demo(demo, self.path))
         told = f"No hashelld answers at {self.path} (it {problem})"
         if problem == _NOBODY:
             told += ": the daemon has ended"
@@ -214,14 +217,12 @@ def _group_with_access(path: str) -> str:
         return str(found.st_gid)
 
 
-def _missing_in_demo(demo: str, path: str, problem: str) -> str:
+def _missing_in_demo(demo: str, path: str) -> str:
     sockets, node = sockets_of(demo), node_of(path)
     if not sockets:
         return "The demo has ended. Start a new one with hashell demo."
     if node not in sockets:
         return f"The demo has no node '{node}'. Its nodes are {', '.join(sockets)}."
-    if problem not in (_MISSING, _NOBODY):
-        return f"The daemon of {node} {problem}."
     others = [f"\n  hashell --socket {one}" for one in sockets.values() if DaemonSocket(one).pid()]
     if not others:
         return "The daemons of all nodes have ended: start them with cluster start --all."

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
 from hashell.errors import Unreachable
 from hashelld.wire.access_tokens import AccessToken, UseToken
-from hashelld.wire.client import Answer, Changed, Request, Subscribe
+from hashelld.wire.client import Answer, Changed, GetCib, GetStatus, Request, Subscribe
 
 
 if TYPE_CHECKING:
@@ -137,4 +137,6 @@ class ZmqClient:
             connection.close()
             is_late = isinstance(error, TimeoutError)
             how = f"within {timeout_ms / 1000:g} s" if is_late else "before it ended the connection"
+            if is_late and isinstance(request, GetStatus | GetCib):  # Other requests may wait for the cluster.
+                raise self.daemon.unreachable(f"did not answer {how}") from None
             raise self.daemon.silence(request, how) from None
