@@ -96,6 +96,7 @@ from hashelld.io.upgrade import note_version
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.incident import DAEMON, Incident
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
 from hashelld.wire.started import StartRecord
@@ -166,6 +167,11 @@ class World:
         )
         counters = stored.previous_counter, stored.incarnation.counter
         is_first = is_first_since_boot(Path(self.config.state), *counters, self._life)
+        if not is_first and Path(self.config.socket).is_socket():  # A daemon that is stopped removes its socket.
+            node, now, why = self.config.node, self.clock.wall_ms(), "has restarted hashelld, which was killed"
+            killed = Incident(id=f"daemon.{node}.{now}", kind=DAEMON, at_ms=now, ended_ms=now, node=node, reason=why)
+            self.store.keep(Record((killed,)))
+            stored = msgspec.structs.replace(stored, incidents=(*stored.incidents, killed))
         note_version(Path(self.config.state))
         stored, devices = msgspec.structs.replace(stored, is_first_since_boot=is_first), started_devices(folder)
         return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)

@@ -10,6 +10,7 @@ from hashelld.model.ids import NodeId
 FAILURE: Final = "failure"
 FENCING: Final = "fencing"
 LOST: Final = "lost"
+DAEMON: Final = "daemon"
 DOUBLE: Final = "double"
 OUTAGE: Final = "outage"
 WRONG_KEY: Final = "wrong-key"
@@ -18,6 +19,7 @@ KINDS: Final[dict[str, str]] = {
     FAILURE: "an operation of a resource failed",
     FENCING: "a node was fenced, or its fencing failed",
     LOST: "a node was not heard any more",
+    DAEMON: "hashelld was killed, and started again",
     DOUBLE: "a resource was running on several nodes at the same time",
     OUTAGE: "a resource was not running",
     WRONG_KEY: "a host used another cluster key",

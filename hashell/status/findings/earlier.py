@@ -19,7 +19,7 @@ from hashell.views.incident_text import by_service, result_of, span_text
 from hashell.views.theme import Theme
 from hashell.views.times import at_briefly
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, Incident
+from hashelld.model.incident import DAEMON, DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, Incident
 from hashelld.model.wording import counted, listed, times
 
 
@@ -102,9 +102,11 @@ def _events(facts: Facts, over: Sequence[Incident]) -> list[_Event]:
         parts = tuple(one for one in (gone.lost, gone.fencing, gone.failure) if one is not None)
         if [left.pop(one.id) for one in parts if one.id in left]:
             found.append(_Event(gone.first, parts, _weight_ms(gone), gone))
+    losses = [one for one in facts.incidents if one.kind in (LOST, FENCING)]
     alike: dict[tuple[str, str, str], list[Incident]] = {}
     for one in left.values():
-        if (one.kind == FAILURE or one.outcome == FAILED) and _is_asked_for(facts, one):
+        is_killed = one.kind == DAEMON and not any(each.node == one.node and overlap(each, one) for each in losses)
+        if (one.kind == FAILURE or one.outcome == FAILED or is_killed) and _is_asked_for(facts, one):
             alike.setdefault((one.kind, without_number(one.resource) or one.node, one.operation), []).append(one)
     for (kind, _name, operation), ones in alike.items():
         weight_ms = _FENCED_MS if kind == FENCING else 0 if operation == "monitor" else _REFUSED_MS
@@ -160,7 +162,7 @@ def _told(facts: Facts, event: _Event, outages: Sequence[Incident]) -> tuple[str
         return f"{lead.resource} was down for {span_text(_span_ms(lead))} {when}", lead.reason
     if lead.kind == FENCING:
         return f"the fencing of {lead.node} failed {when}", lead.error
-    text = what_failed(lead, facts.cib)
+    text = "hashelld was killed and restarted" if lead.kind == DAEMON else what_failed(lead, facts.cib)
     if event.often > 1:
         text += f" {times(event.often)}, last"
     text += f" on {lead.node} {when}"
@@ -170,7 +172,7 @@ def _told(facts: Facts, event: _Event, outages: Sequence[Incident]) -> tuple[str
         text += f", and was down for {span_text(down_ms)}"
     elif lead.to and lead.to != lead.node:
         text += f", and moved to {lead.to}"
-    return text, failure_words(facts, lead.node, result_of(lead))
+    return text, "" if lead.kind == DAEMON else failure_words(facts, lead.node, result_of(lead))
 
 
 def _of_departure(facts: Facts, gone: Departure, when: str) -> tuple[str, str]:

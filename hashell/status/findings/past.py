@@ -11,7 +11,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, fencing_devices
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, IGNORED, LOST, MOVED, OUTAGE, Incident
+from hashelld.model.incident import DAEMON, DOUBLE, FAILED, FAILURE, FENCING, IGNORED, LOST, MOVED, OUTAGE, Incident
 from hashelld.model.wording import counted, listed
 from hashelld.wire.client import StatusIs
 
@@ -22,6 +22,7 @@ WORDS: Final = {
     OUTAGE: "outage",
     FENCING: "fencing",
     LOST: "lost node",
+    DAEMON: "killed daemon",
 }
 """The kinds of incidents that the status tells when they are over, and what one of them is called."""
 CRASHES_TO_WARN: Final = 3
