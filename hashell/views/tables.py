@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes import Incidents, Message, Table
 from hashell.views.layout import Cell, columns, paragraph, table_width
+from hashell.views.listings.folding import folded_message
 from hashell.views.theme import Style, Theme
 from hashell.views.times import as_shown
 
@@ -18,8 +19,10 @@ _TIMES: Final = frozenset({"when", "since", "changed", "last fenced"})
 
 
 def render_said(said: Message, theme: Theme) -> list[str]:
-    """The lines of the message, unchanged; then what the cluster does."""
+    """The lines of the message, which a terminal gets broken between words; then what the cluster does."""
     lines = said.text.replace("→", theme.mark("arrow")).split("\n") if said.text else []
+    if theme.is_terminal:
+        lines = [part for line in lines for part in folded_message(line, theme.width)]
     return [*lines, *(line for part in said.effect.splitlines() for line in paragraph(theme, part))]
 
 

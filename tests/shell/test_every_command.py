@@ -32,6 +32,8 @@ from hashell.outcomes import (
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.views.as_json import SCHEMA, to_json
+from hashell.views.render import render
+from hashell.views.theme import Theme
 from hashelld.wire import client as wire
 from tests.shell.data.schema import check_schema
 from tests.shell.lines import LINES, LOCAL, LOCAL_LEVELS
@@ -140,6 +142,15 @@ def check_json(outcome: Outcome | None) -> None:
         assert all(isinstance(value, str) for row in body["rows"] for value in row.values())
 
 
+def check_width(outcome: Outcome | None) -> None:
+    """A terminal has to break no line of a message or a plan, but for one long word or a command to copy."""
+    if isinstance(outcome, Message | Planned):
+        theme = Theme(width=80)
+        theme.is_terminal = True
+        long = [line.strip() for line in render(outcome, theme) if len(line.expandtabs()) > theme.width]
+        assert not [line for line in long if " " in line and not line.startswith("hashell")]
+
+
 def exit_code(session: Session, line: str) -> int:
     try:
         return run_line(session, line).exit_code
@@ -167,7 +178,9 @@ def test_every_command(command: Command, furnished: MemoryShell, tmp_path: Path)
         with pytest.raises(Refused, match=REFUSED_HERE[command.path]):
             carry_out(shell, tmp_path, lines)
     else:
-        check_json(carry_out(shell, tmp_path, lines))
+        outcome = carry_out(shell, tmp_path, lines)
+        check_json(outcome)
+        check_width(outcome)
     check_silence(command, shell, placed(lines[-1], tmp_path))
 
 

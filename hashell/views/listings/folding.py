@@ -45,6 +45,17 @@ def folded_prose(line: str, columns: int) -> list[str]:
     return [one.rstrip() for one in _filled(_PIECE.findall(line[label.end() :]), label[0], indent, columns)]
 
 
+def folded_message(line: str, columns: int) -> list[str]:
+    """A line of a message. What users copy stays whole: a value, a command, and a command after the last colon."""
+    head, colon, tail = line.rpartition(": ")
+    if line.lstrip().startswith("hashell") or not (colon or line.endswith((".", ":"))):
+        return [line]
+    may_be_command = colon and not tail.endswith(".") and ("hashell" in tail or _width(_DEEPER + tail) <= columns)
+    if may_be_command and _width(line) > columns:
+        return [*folded_prose(f"{head}:", columns), _DEEPER + tail.lstrip()]
+    return folded_prose(line, columns)
+
+
 def _filled(words: list[str], first: str, indent: str, columns: int) -> Iterator[str]:
     line = first
     for at, word in enumerate(words):

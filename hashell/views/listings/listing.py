@@ -51,8 +51,12 @@ def folded(listing: Listing, columns: int) -> Listing:
 
 
 def render_diff(diff: str, theme: Theme) -> list[str]:
-    """A unified diff."""
-    return render_listing(Listing(text=diff, language="diff"), theme)
+    """Only the statements that a unified diff changes. `@@` stays before one whose beginning the diff does not have."""
+    statements = re.split(r"\n(?=[-+ ][^\t]|@@)", diff.rstrip("\n"))
+    changed = [one for one in statements if re.search(r"^[-+](?![-+]{2} )", one, re.MULTILINE)]
+    lines = "\n".join(changed).split("\n")
+    parts = (line[:1] + part for line in lines for part in folded_statement(line[1:], theme.width - 1))
+    return render_listing(Listing(text="\n".join(parts), language="diff"), theme)
 
 
 def _plain(line: str, theme: Theme) -> str:

@@ -36,17 +36,17 @@ NAMES_MAX: Final = 8
 
 
 def render_plan(planned: Planned, theme: Theme) -> list[str]:
-    """The errors, what hashell does, the changes in the configuration, the actions, and the blocked actions."""
+    """The errors, what hashell does, the actions, the blocked actions, and the changes in the configuration."""
     lines = _errors(planned, theme)
     if planned.deeds:
         deeds = (paragraph(theme, one_line(deed), indent="    ", first="  ") for deed in planned.deeds)
         lines += [theme.paint("This would", Style.HEADING), *(line for deed in deeds for line in deed)]
         lines.append("")
+    if planned.has_plan or not (planned.deeds or planned.diff):
+        lines += [*render_changes(planned, theme, "The cluster would"), *render_blocked(planned, theme), ""]
     if planned.diff:
         lines += [theme.paint("Changes", Style.HEADING), *render_diff(planned.diff, theme), ""]
-    if not planned.has_plan and (planned.deeds or planned.diff):
-        return lines[:-1]
-    return [*lines, *render_changes(planned, theme, "The cluster would"), *render_blocked(planned, theme)]
+    return lines[:-1]
 
 
 def _errors(planned: Planned, theme: Theme) -> list[str]:
