@@ -103,7 +103,7 @@ def is_unit(action: Action, exists: Exists) -> bool:
 
 def fails_only_when_down(action: Action, exists: Exists) -> bool:
     """Does this monitor only look whether the server is there? It reports a crash as an error."""
-    return is_unit(action, exists) or action.agent == Agent("ocf", ocf.OWN_PROVIDER, "Process")
+    return is_unit(action, exists) or action.agent == ocf.PROCESS
 
 
 def marked_as(action: Action, exists: Exists) -> ResourceId | None:

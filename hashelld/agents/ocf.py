@@ -28,6 +28,8 @@ from hashelld.model.secrecy.references import Parameters
 
 
 OWN_PROVIDER: Final = "hashell"
+PROCESS: Final = Agent("ocf", OWN_PROVIDER, "Process")
+URL: Final = Agent("ocf", OWN_PROVIDER, "Url")
 FEATURE_SET: Final = "3.16.2"
 """Agents check this version to learn which role names to use (Promoted and Unpromoted came with 3.10)."""
 

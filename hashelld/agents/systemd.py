@@ -109,7 +109,7 @@ def _failed_start(unit: str, shown: dict[str, str], complaint: str) -> tuple[int
     if shown.get("Type") == "oneshot":
         what = "is not active after its start: it needs RemainAfterExit=yes, and its conditions must be met"
     elif unit.endswith(".service"):
-        what = "is not active after its start: its program has ended, or a condition is not met"
+        what = "is not active: its program has ended or forks without Type=forking, or a condition is not met"
     else:
         what = "is not active after its start: a condition may not be met"
     return OCF_ERR_GENERIC, f"{unit} {what}"

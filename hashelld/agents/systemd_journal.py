@@ -13,7 +13,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.kinds import REASON_SHOWN_MAX, Invocation, agent_type, tail
+from hashelld.agents.kinds import REASON_SHOWN_MAX, Invocation, tail
 from hashelld.agents.systemd_results import is_at_start_limit, properties_of
 from hashelld.agents.systemd_scripts import JOURNAL
 from hashelld.model.action import Action
@@ -75,19 +75,18 @@ class _Entry(msgspec.Struct, frozen=True):
 
     @property
     def text(self) -> str:
-        text = self.message if isinstance(self.message, str) else bytes(self.message).decode(errors="replace")
-        return _COLOR.sub("", text)
+        return self.message if isinstance(self.message, str) else bytes(self.message).decode(errors="replace")
 
 
-def failed_run(action: Action, result: ActionResult, stdout: str) -> FailedRun:
-    """The run that explains the failure of an operation, whose script has printed `stdout`."""
+def failed_run(unit: str, action: Action, result: ActionResult, stdout: str) -> FailedRun:
+    """The run of a unit that explains the failure of an operation, whose script has printed `stdout`."""
     shown = properties_of(stdout)
     since_ms = result.started_ms
     if dependency := shown.get("FailedDependency"):
         return FailedRun(dependency, since_ms, result.ended_ms, "")
     if action.operation == "monitor" or is_at_start_limit(shown):  # The run has failed before the operation.
         since_ms = max(0, since_ms - action.interval_ms - _RECENT_MS)
-    return FailedRun(unit_name(agent_type(action)), since_ms, result.ended_ms, shown.get("InvocationID", ""))
+    return FailedRun(unit_name(unit), since_ms, result.ended_ms, shown.get("InvocationID", ""))
 
 
 def invocation(run: FailedRun) -> Invocation:
@@ -98,10 +97,14 @@ def invocation(run: FailedRun) -> Invocation:
 
 
 def lines_of(run: FailedRun, stdout: str) -> tuple[str, ...]:
-    """The last messages of the run, oldest first, each once, and with passwords masked."""
+    """The last messages of the run."""
     entries = sorted(_entries(stdout), key=lambda entry: entry.at_us)
-    text = "\n".join(entry.text for entry in _of_run(run, entries) if not entry.is_routine)
-    lines = list(filter(tail, masked_text(text).splitlines()))
+    return last_messages("\n".join(entry.text for entry in _of_run(run, entries) if not entry.is_routine))
+
+
+def last_messages(text: str) -> tuple[str, ...]:
+    """The last messages in the output of a unit or program, oldest first, each once, and with passwords masked."""
+    lines = list(filter(tail, masked_text(_COLOR.sub("", text)).splitlines()))
     if len(set(lines)) > TOLD_LINES_MAX:
         # The frames of a stack trace are indented, and would push out its message.
         lines = [line for line in lines if not line[0].isspace()] or lines

@@ -5,9 +5,12 @@ from __future__ import annotations
 import os
 import pwd
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
+import tempfile
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -19,11 +22,14 @@ from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
-from tests.labs.waiting import wait_until
+from tests.e2e.released.releases import LAST_RELEASE, unpack
+from tests.labs.waiting import let_pass, wait_until
 
 
 LIMIT_S = 120.0
 SLEEP = "sleep 1000"
+AGENTS = Path(hashelld.__file__).parent / "agents/ocf"
+ON_CUE = "until test -e cue; do sleep 0.01; done"
 
 
 class Agent:
@@ -34,11 +40,13 @@ class Agent:
         self.parameters = {"command": SLEEP, "start_wait": "0", "directory": str(folder)}
         self.variables = {"PATH": os.defpath}
         self.said = ""
+        self.agents = AGENTS
+        self.out = folder / "Process/rsc:0.out"
 
     def run(self, operation: str, interval_ms: int = 0, timeout_ms: int = 200_000) -> int:
         wanted = action("ocf:hashell:Process", operation, **self.parameters)
         wanted = msgspec.structs.replace(wanted, interval_ms=interval_ms, timeout_ms=timeout_ms)
-        around = Around(own_ocf_root=str(Path(hashelld.__file__).parent / "agents/ocf"), state_dir=str(self.folder))
+        around = Around(own_ocf_root=str(self.agents), state_dir=str(self.folder))
         called = invocation(wanted, NODE, around)
         environment = BASE_ENVIRONMENT | called.environment | self.variables
         ended = subprocess.run(
@@ -53,6 +61,19 @@ class Agent:
         assert self.run("start") == 0, self.said
         assert self.run("monitor", 1_000) == 0, self.said
         return int(self.said.removeprefix("hashell-watch-pid:"))
+
+    def keeper(self) -> int:
+        return int(self.out.with_suffix(".note").read_text().split()[0])
+
+    def cue(self, pid: int) -> list[str]:
+        """Let the program go on to its end. Returns the lines of the monitor that finds that."""
+        (self.folder / "cue").touch()
+        wait_until(lambda: not lives(pid), LIMIT_S, "the program has ended")
+        assert self.run("monitor", 1_000) == 1
+        return self.lines()
+
+    def lines(self) -> list[str]:
+        return [line.removeprefix("ocf-exit-reason:") for line in self.said.splitlines() if line]
 
     def line_in(self, name: str) -> str:
         """Wait for the line that the program writes to a file."""
@@ -108,9 +129,10 @@ def test_file_names_are_utf_8_unless_a_locale_is_chosen(
 
 
 def test_a_program_that_was_killed_has_failed(agent: Agent):
-    pid = agent.start()
+    pid = agent.start(command=f"sh -c 'echo harmless; echo >ready; exec {SLEEP}'")
+    agent.line_in("ready")
     kill(pid)
-    assert (agent.run("monitor", 1_000), agent.said) == (1, f"ocf-exit-reason:process {pid} has ended\n")
+    assert (agent.run("monitor", 1_000), agent.lines()) == (1, ["killed by SIGKILL"])
     assert agent.run("monitor") == 7
 
 
@@ -174,7 +196,7 @@ def test_the_program_runs_as_its_user(agent: Agent):
         ({"command": "no-such-program"}, 5, "cannot run no-such-program"),
         ({"user": "no-such-user"}, 5, "this node has no user"),
         ({"directory": "/no/such/folder"}, 1, "/no/such/folder: No such file"),
-        ({"command": "sh -c 'exit 3'", "start_wait": "100"}, 1, "sh has ended with exit code 3"),
+        ({"command": "sh -c 'exit 3'", "start_wait": "100"}, 1, "exited with status 3"),
         ({"command": f"setsid -f {SLEEP}", "start_wait": "100"}, 1, "it must stay in the foreground"),
     ],
 )
@@ -205,3 +227,149 @@ def test_what_a_dead_program_has_left_is_not_taken_for_it_without_its_state_file
     kill(pid)
     next(agent.folder.glob("Process-*")).unlink()
     assert (agent.run("monitor"), agent.run("stop"), lives(child)) == (1, 0, False)
+
+
+def test_a_failed_run_has_its_own_lines_and_its_signal_and_the_file_has_all_runs(agent: Agent):
+    agent.parameters |= {"command": "sh -c 'echo first; printf typo >&2; exit 3'", "start_wait": "100"}
+    assert (agent.run("start"), agent.lines()) == (1, ["first", "typo", "exited with status 3"])
+    pid = agent.start(command=f"sh -c 'ulimit -c 0; {ON_CUE}; echo second; kill -SEGV $$'", start_wait="0")
+    assert (agent.cue(pid), agent.run("stop")) == (["second", "killed by SIGSEGV"], 0)
+    assert agent.out.read_text().splitlines()[1:] == [
+        *("first", "typo", "[hashell] program has ended: exited with status 3"),
+        *(f"[hashell] program has started as process {pid}", "second"),
+        "[hashell] program has ended: killed by SIGSEGV",
+    ]
+    assert [(file.name, file.stat().st_mode & 0o777) for file in agent.out.parent.iterdir()] == [("rsc:0.out", 0o600)]
+
+
+def test_the_monitor_waits_for_a_slow_keeper_but_not_for_the_children_of_the_program(agent: Agent):
+    pid = agent.start(command=f"sh -c '{SLEEP} & {ON_CUE}; echo bye; exit 4'")
+    os.kill(agent.keeper(), signal.SIGSTOP)
+    with subprocess.Popen(["sh", "-c", f"{ON_CUE}; sleep 0.15; kill -CONT {agent.keeper()}"], cwd=agent.folder):
+        assert agent.cue(pid) == ["bye", "exited with status 4"]
+
+
+@pytest.mark.gate
+def test_lines_before_a_silence_are_no_cause_and_the_keeper_needs_no_file_of_the_agent(agent: Agent):
+    copy = shutil.copytree(AGENTS, agent.folder / "ocf")
+    code = copy / "hashell/_process"
+    code.write_text(code.read_text().replace("RECENT_S = 60", "RECENT_S = 1"))
+    agent.agents = copy
+    pid = agent.start(command=f"sh -c 'echo no cache: Permission denied; {ON_CUE}; echo giving up; exit 1'")
+    agent.agents = AGENTS
+    shutil.rmtree(copy)
+    wait_until(lambda: "no cache" in agent.out.read_text(), LIMIT_S, "the line is read")
+    let_pass(1.1)
+    assert agent.cue(pid) == ["giving up", "exited with status 1"]
+
+
+@pytest.mark.parametrize(
+    ("meanwhile", "lines"),
+    [
+        ("echo new", ["new"]),
+        ("true", []),
+        (": >log; echo new", ["new"]),
+        ("mv log log.1; echo a new and longer line >log", ["a new and longer line"]),
+        ("echo stale; touch -d yesterday log", []),
+        ("rm log; mkfifo log", []),
+        ("rm log; ln -s /dev/zero log", []),
+        ("rm log; echo secret >other; ln -s other log", []),
+    ],
+)
+def test_a_log_file_gives_only_the_lines_of_this_run(agent: Agent, meanwhile: str, lines: list[str]):
+    (agent.folder / "log").write_text("an earlier run\n")
+    pid = agent.start(command=f"sh -c '{ON_CUE}; {meanwhile}; exit 1'", logfile=f"{agent.folder}/log")
+    assert agent.cue(pid) == [*lines, "exited with status 1"]
+
+
+@pytest.mark.needs("root")
+@pytest.mark.parametrize(("mode", "lines"), [(0o666, ["new"]), (0o622, [])])
+def test_a_log_file_is_read_as_the_user(agent: Agent, mode: int, lines: list[str]):
+    with tempfile.NamedTemporaryFile(dir="/tmp") as log:
+        os.fchown(log.fileno(), 0, 0)
+        os.fchmod(log.fileno(), mode)
+        agent.parameters |= {"command": "sh -c 'echo new; exit 1'", "start_wait": "100", "logfile": log.name}
+        agent.parameters |= {"user": "daemon", "directory": "/"}
+        assert (agent.run("start"), agent.lines()) == (1, [*lines, "exited with status 1"])
+
+
+@pytest.mark.needs("root")
+@pytest.mark.parametrize(("user", "before"), [("daemon", ""), ("", "setpriv --reuid=daemon")])
+def test_any_user_can_open_the_output_by_name(agent: Agent, user: str, before: str):
+    command = f"{before} sh -c 'echo out >/dev/stdout; echo err >>/dev/stderr; exit 1'"
+    agent.parameters |= {"command": command, "start_wait": "100", "user": user, "directory": "/"}
+    assert (agent.run("start"), agent.lines()) == (1, ["out", "err", "exited with status 1"])
+
+
+def test_a_program_goes_on_when_its_keeper_is_killed(agent: Agent):
+    pid = agent.start(command=f"sh -c '{ON_CUE}; seq 100000 && echo >written; exec {SLEEP}'")
+    first = agent.keeper()
+    kill(first)
+    (agent.folder / "cue").touch()
+    assert (agent.start(), agent.line_in("written")) == (pid, "")
+    second = agent.keeper()
+    assert (agent.start(), agent.keeper()) == (pid, second)
+    assert (agent.run("stop"), lives(pid), lives(second)) == (0, False, False)
+    assert "".join(file.read_text() for file in sorted(agent.out.parent.iterdir())[::-1]).endswith("\n100000\n")
+
+
+def test_the_keeper_holds_nothing_and_ignores_a_pkill(agent: Agent):
+    pid = agent.start(command=f"sh -c '{ON_CUE}; exit 2'")
+    keeper = Path(f"/proc/{agent.keeper()}")
+    os.kill(agent.keeper(), signal.SIGTERM)
+    assert (keeper / "cwd").readlink() == Path("/")
+    assert agent.cue(pid) == ["exited with status 2"]
+    assert (agent.run("monitor"), Path(f"/proc/{pid}").exists()) == (7, False)
+
+
+def test_a_stop_ends_a_keeper_whose_fifo_somebody_else_has(agent: Agent):
+    agent.start()
+    keeper = agent.keeper()
+    with agent.out.with_suffix(".fifo").open("w"):
+        assert agent.run("stop") == 0
+        wait_until(lambda: not lives(keeper), LIMIT_S, "the keeper has ended")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("flood", ["yes", "cat /dev/zero"])
+def test_a_talkative_program_fills_neither_memory_nor_disk(agent: Agent, flood: str):
+    pid = agent.start(command=f"sh -c '{flood} | head -c 100M; echo >written; {ON_CUE}; echo; echo bye; exit 1'")
+    agent.line_in("written")
+    status = Path(f"/proc/{agent.keeper()}/status").read_text()
+    assert int(status.partition("VmHWM:")[2].split()[0]) < 30_000
+    assert agent.cue(pid)[-2:] == ["bye", "exited with status 1"]
+    assert sum(file.stat().st_size for file in agent.out.parent.iterdir()) < 2**21
+
+
+@pytest.mark.needs("root")
+@pytest.mark.parametrize("free_kib", [4, 2048])
+def test_a_full_file_system_hinders_neither_the_start_nor_the_program_nor_the_stop(tmp_path: Path, free_kib: int):
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={free_kib}k", "full", tmp_path], check=True)
+    agent = Agent(tmp_path)
+    try:
+        agent.start(command=f"sh -c 'cat /dev/zero >filler; seq 100000 && : >written; exec {SLEEP}'")
+        wait_until((tmp_path / "written").exists, LIMIT_S, "the program has written")
+    finally:
+        codes = agent.run("monitor", 1_000), agent.run("stop")
+        subprocess.run(["umount", tmp_path], check=True)
+    assert codes == (0, 0)
+
+
+def test_a_new_resource_deletes_only_old_output(agent: Agent):
+    agent.out.parent.mkdir()
+    for name, days in (("gone.out", 40), ("gone.out.1", 40), ("quiet.out.note", 40), ("failed.out", 1)):
+        agent.out.with_name(name).touch()
+        os.utime(agent.out.with_name(name), (0, time.time() - days * 86_400))
+    assert (bool(agent.start()), agent.run("stop")) == (True, 0)
+    assert sorted(file.name for file in agent.out.parent.iterdir()) == ["failed.out", "quiet.out.note", "rsc:0.out"]
+
+
+@pytest.mark.gate
+def test_the_agent_of_the_last_release_and_this_one_take_over_from_each_other(agent: Agent, cache: pytest.Cache):
+    old = unpack(LAST_RELEASE, cache.mkdir("released")) / "hashelld/agents/ocf"
+    for starter, other in ((AGENTS, old), (old, AGENTS), (AGENTS, old), (AGENTS, AGENTS)):
+        agent.agents = starter
+        pid = agent.start()
+        agent.agents = other
+        assert agent.start() == pid
+        assert (agent.run("stop"), lives(pid), agent.run("monitor")) == (0, False, 7)

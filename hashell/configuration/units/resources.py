@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from functools import cached_property
 from typing import Final
 
+from hashelld.agents.ocf import URL
 from hashelld.cib.attribute_sets import nested_rules
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import Relation, With, is_required, resources_in, with_needed
@@ -18,7 +19,6 @@ from hashelld.model.rule import AttributeTest
 from hashelld.policy.attributes import Attributes
 
 
-_URL: Final = Agent("ocf", "hashell", "Url")
 _CHECKS: Final = {Agent("ocf", "hashell", "Check"): "command", Agent("ocf", "hashell", "Track"): "process"}
 """Agents that set a node attribute, and the parameter with which they can watch a server."""
 
@@ -71,7 +71,7 @@ class UnitResources:
             for one, agent in self._primitives
             if agent in _CHECKS and parameters_of(self._cib, one).get(_CHECKS[agent])
         }
-        names: list[str] = [one.id for one, agent in self._primitives if agent == _URL]
+        names: list[str] = [one.id for one, agent in self._primitives if agent == URL]
         for location in (one for one in self._cib.constraints if isinstance(one, Location)):
             if not attributes.isdisjoint(_attributes_in(location)):
                 names += resources_in(self._cib, location)

@@ -6,8 +6,9 @@ from collections.abc import Container
 from typing import Final
 
 from hashelld.agents.kinds import tail
-from hashelld.agents.ocf import REASON_PREFIX, error_before_last_words, last_words
+from hashelld.agents.ocf import PROCESS, REASON_PREFIX, error_before_last_words, last_words
 from hashelld.agents.shims import LOG_PREFIX
+from hashelld.agents.systemd_journal import last_messages
 from hashelld.core.effects import Level, Note
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import Run, resource_of
@@ -36,6 +37,7 @@ _LEVELS: Final = {
 def said(run: Run, event: AgentEnded) -> list[Note]:
     """The notes for a run that has ended. What a monitor said the last time as well is not repeated."""
     lines = [line.removeprefix(LOG_PREFIX) for line in event.stderr.splitlines() if line.startswith(LOG_PREFIX)]
+    lines += _of_program(run.job.action, event)
     recurring = run.job.recurring
     if recurring is not None:
         before, recurring.said = recurring.said, frozenset(lines)
@@ -55,11 +57,13 @@ class LastWords:
         self._of_failures: list[Said] = []
 
     def take(self, action: Action, event: AgentEnded, wall_ms: int) -> None:
-        """An agent has ended."""
+        """An agent has ended. The monitor of a program that runs again leaves the lines of its failure alone."""
+        if action.agent == PROCESS and action.interval_ms and event.rc == OCF_OK:
+            return
         lines = _lines_of(event.stderr)
         is_ocf = action.agent is not None and action.agent.standard == "ocf"
         if is_ocf and event.rc not in (OCF_OK, action.expected_rc):
-            lines = _with_error(lines, event)
+            lines = _of_program(action, event) or _with_error(lines, event)
         self.keep(Said(self._node, resource_of(action), action.operation, action.interval_ms, wall_ms, lines))
 
     def keep(self, words: Said) -> None:
@@ -100,6 +104,11 @@ def _lines_of(stderr: str) -> tuple[str, ...]:
     lines = (line for line in stderr.splitlines() if line.startswith((LOG_PREFIX, REASON_PREFIX)))
     cleaned = (tail(line.removeprefix(REASON_PREFIX)) for line in lines)
     return kept_lines((line for line in cleaned if line and not line.startswith("DEBUG:")), TOLD_LINES_MAX)
+
+
+def _of_program(action: Action, event: AgentEnded) -> tuple[str, ...]:
+    """When its program has ended, the agent `Process` fails, and prints what that has said."""
+    return last_messages(event.stdout) if action.agent == PROCESS and event.rc else ()
 
 
 def _with_error(logged: tuple[str, ...], event: AgentEnded) -> tuple[str, ...]:

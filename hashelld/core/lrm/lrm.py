@@ -94,6 +94,7 @@ class Lrm(Schedule):
         is_unmanaged: Callable[[ResourceId], bool] = lambda _: False,
         has_dc: Callable[[], bool] = lambda: False,
         expects_migration: Callable[[], bool] = lambda: False,
+        cib: Callable[[], Cib] = Cib,
     ) -> None:
         self._is_unmanaged = is_unmanaged
         self._has_dc = has_dc
@@ -120,7 +121,7 @@ class Lrm(Schedule):
         self._late = LateMonitors(self._history)
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
-        self.journals = UnitJournals(settings.node, next_run, self.last_words)
+        self.journals = UnitJournals(settings.node, next_run, self.last_words, cib)
         self.news: list[ActionResult] = []
 
     # Input.
@@ -534,8 +535,8 @@ class Lrm(Schedule):
         self._loops.on_result(now, job.action, result)
         if not self._is_repeated(job, result):
             self._record(job, wall_ms, result)
-            if result.is_failed and stdout is not None and is_unit(run.began.action, self._exists):
-                self._out.append(self.journals.on_failure(run.began.action, result, stdout))
+            if result.is_failed and stdout is not None:
+                self._out += self.journals.on_failure(run.began.action, result, stdout, self._exists)
         elif job.key is not None:
             self._history.put(result)  # It has the digest of the new order.
         self._loops.report(result.resource)

@@ -9,6 +9,7 @@ from types import MappingProxyType
 import msgspec
 
 from hashelld.agents.signs import Sign
+from hashelld.cib.document import Cib
 from hashelld.core.effects import KeepDevices, KeepStarted, KillAgent, Note, RunAgent, Watch
 from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.lrm.dead_disks import LABEL
@@ -59,8 +60,16 @@ class Rig:
         numbers = count(1)
         self.has_dc = True
         self.unmanaged: set[ResourceId] = set()
+        self.cib = Cib()
         self.lrm = Lrm(
-            settings, numbers.__next__, files.get, devices, inherited, self.unmanaged.__contains__, lambda: self.has_dc
+            settings,
+            numbers.__next__,
+            files.get,
+            devices,
+            inherited,
+            self.unmanaged.__contains__,
+            lambda: self.has_dc,
+            cib=lambda: self.cib,
         )
         self.records: dict[ResourceId, StartRecord | None] = {}
         self.devices = devices

@@ -6,7 +6,9 @@ import json
 
 import pytest
 
-from hashelld.model.resource import Agent
+from hashelld.agents.ocf import PROCESS, URL
+from hashelld.cib.document import Cib
+from hashelld.model.resource import Agent, Group, Primitive
 from tests.core.lrm.lrm_rig import VIP, Rig, act, watch
 
 
@@ -127,3 +129,29 @@ def test_the_lines_of_a_failure_are_handed_on_once_for_its_incident() -> None:
         (rig.done[1].ended_ms, ("no disk",))
     ]
     assert rig.lrm.last_words.take_failures() == []
+
+
+@pytest.mark.parametrize(
+    ("members", "units"), [("other app vip later", ["app.service"]), ("vip app", []), ("other app", [])]
+)
+def test_a_url_that_fails_has_the_lines_of_the_unit_before_it(members: str, units: list[str]) -> None:
+    rig = Rig()
+    servers = (Primitive(id=name, agent=Agent("systemd", "", name)) for name in ("other", "app", "later"))
+    rig.cib = Cib((*servers, Primitive(id=VIP, agent=URL), Group(id="all", members=tuple(members.split()))))
+    rig.order(watch(agent=URL))
+    rig.end("vip_monitor", 1, stderr="ocf-exit-reason:error 500")
+    assert [one.argv[4] for one in rig.running.values()] == units
+    if units:
+        rig.end("vip-journal", stdout=entry("pool exhausted"))
+        assert words(rig) == ["pool exhausted"]
+
+
+def test_the_lines_of_a_program_are_treated_as_those_of_a_unit() -> None:
+    rig = Rig()
+    rig.order(watch(agent=PROCESS))
+    rig.end("vip_monitor", 1, stdout="\x1b[31mbad\x1b[0m password=hunter22\a\n\n", stderr="ocf-exit-reason:exited")
+    rig.at(rig.now + 20_000)
+    rig.end("vip_monitor", stdout="hashell-watch-pid:77\n")
+    assert words(rig) == [note.fields["text"] for note in rig.said] == ["bad password=******"]
+    assert [one.lines for one in rig.lrm.last_words.take_failures()] == [("bad password=******",)]
+    assert "bad" not in repr(rig.lrm.status())

@@ -163,3 +163,7 @@ def test_real_servers_name_their_fault(host: SystemdHost, name: str, file: str, 
     assert unit.start() == (1, "exited with status 1")
     assert line in "\n".join(unit.lines())
     unit.assert_stops()
+
+
+def test_a_unit_that_forks_is_told_its_type(make: Make):
+    assert "forks without Type=forking" in make("simple", running("sleep 999 &")).start().reason

@@ -120,7 +120,7 @@ class Unit:
             check=False,
         )
         result = msgspec.structs.replace(begun, ended_ms=int(time.time() * 1000))
-        self._last_run = systemd_journal.failed_run(ordered, result, done.stdout)
+        self._last_run = systemd_journal.failed_run(self.unit, ordered, result, done.stdout)
         if done.returncode == 124:
             return Answer(None)
         return Answer(*interpret(ordered, done.returncode, done.stdout, done.stderr))
