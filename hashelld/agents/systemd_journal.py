@@ -32,7 +32,8 @@ _RECENT_MS: Final = 60_000
 _LATE_MS: Final = 2_000
 """journald dates a line when it reads it, which may be after the failure. This depends only on the machine's load."""
 _WARNING: Final = 4
-_COLOR: Final = re.compile(r"\x1b\[[0-9;]*m")
+_NOISE: Final = re.compile(r'^.* HTTP/[\d.]+" \d{3}\b.*|\x1b\[[0-9;]*m', re.MULTILINE)
+"""The lines of an access log, which would push out the cause, and colors."""
 _MESSAGE_FIELD: Final = re.compile(r'"(?i:msg|message|err|error|exception|reason)": ?"((?:[^"\\]|\\.)+)')
 _GAP: Final = " ... "
 _ESCAPE_CHARACTERS: Final = len(r"\ud83d\ude00")
@@ -104,7 +105,7 @@ def lines_of(run: FailedRun, stdout: str) -> tuple[str, ...]:
 
 def last_messages(text: str) -> tuple[str, ...]:
     """The last messages in the output of a unit or program, oldest first, each once, and with passwords masked."""
-    lines = list(filter(tail, masked_text(_COLOR.sub("", text)).splitlines()))
+    lines = list(filter(tail, masked_text(_NOISE.sub("", text)).splitlines()))
     if len(set(lines)) > TOLD_LINES_MAX:
         # The frames of a stack trace are indented, and would push out its message.
         lines = [line for line in lines if not line[0].isspace()] or lines

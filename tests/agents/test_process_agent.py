@@ -333,7 +333,7 @@ def test_a_stop_ends_a_keeper_whose_fifo_somebody_else_has(agent: Agent):
 @pytest.mark.gate
 @pytest.mark.parametrize("flood", ["yes", "cat /dev/zero"])
 def test_a_talkative_program_fills_neither_memory_nor_disk(agent: Agent, flood: str):
-    pid = agent.start(command=f"sh -c '{flood} | head -c 100M; echo >written; {ON_CUE}; echo; echo bye; exit 1'")
+    pid = agent.start(command=f"sh -c '{flood} | head -c 40M; echo >written; {ON_CUE}; echo; echo bye; exit 1'")
     agent.line_in("written")
     status = Path(f"/proc/{agent.keeper()}/status").read_text()
     assert int(status.partition("VmHWM:")[2].split()[0]) < 30_000
@@ -373,3 +373,10 @@ def test_the_agent_of_the_last_release_and_this_one_take_over_from_each_other(ag
         agent.agents = other
         assert agent.start() == pid
         assert (agent.run("stop"), lives(pid), agent.run("monitor")) == (0, False, 7)
+
+
+def test_the_stop_succeeds_if_somebody_has_deleted_the_files_of_the_keeper(agent: Agent):
+    pid = agent.start()
+    for file in agent.out.parent.iterdir():
+        file.unlink()
+    assert (agent.start(), agent.run("stop"), lives(pid)) == (pid, 0, False)

@@ -93,6 +93,12 @@ def test_an_error_is_kept_although_many_routine_lines_follow() -> None:
     assert read("no cache: No such file or directory", *routine, "FATAL: no licence")[0] == routine[-9]
 
 
+def test_an_access_log_does_not_push_out_the_cause() -> None:
+    requests = [f'::1 - - [09/Jan/2027 16:25:{second}] "GET / HTTP/1.1" 500 -' for second in range(10, 40)]
+    error = 'no upstream, request: "GET / HTTP/1.1", host: "shop"'
+    assert read("pool exhausted", error, *requests) == ["pool exhausted", error]
+
+
 def test_a_repeated_line_that_is_the_last_stays_the_last() -> None:
     assert read("no login", "trying", "no login")[-1] == "no login"
 

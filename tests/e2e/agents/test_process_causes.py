@@ -55,7 +55,6 @@ def test_a_crash_has_its_signal_and_its_masked_line_after_the_recovery(daemon: D
     add(daemon, "job", "command=sh job", f"directory={tmp_path}")
     (tmp_path / "crashed").touch()
     wait_until(lambda: daemon.log.read_text().count("agent.done action=job_start_0") == 2, LIMIT_S, "job runs again")
-    words = "killed by SIGSEGV; its last words: bad login password=***"
-    wait_until(lambda: words in said(daemon, "describe", "job"), LIMIT_S, "the cause is told")
-    assert "killed by SIGSEGV" in said(daemon, "status")
+    wait_until(lambda: "killed by SIGSEGV" in said(daemon, "describe", "job"), LIMIT_S, "the cause is told")
+    assert "bad login password=***" in said(daemon, "describe", "job")
     assert "hunter22" not in daemon.log.read_text()

@@ -18,11 +18,22 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs)]
 
 DIES = '[Service]\nExecStart=/bin/sh -c "cat /etc/app.conf || exit 1; exec sleep 10000"\n'
 CONDITIONAL = "[Unit]\nConditionPathExists=/etc/app.conf\n[Service]\nExecStart=/bin/sleep 10000\n"
+SICK = """\
+import http.server
+class Sick(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        print("pool exhausted", flush=True)
+        self.send_response(500)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", 8080), Sick).serve_forever()
+"""
 
 
 def prepare(host: Host) -> None:
     host.write(f"{UNITS}/app.service", DIES)
     host.write(f"{UNITS}/shop@.service", CONDITIONAL)
+    host.write("/etc/sick.py", SICK)
+    host.write(f"{UNITS}/sick.service", "[Service]\nExecStart=/usr/bin/python3 /etc/sick.py\n")
     if host.name == "node2":
         host.write("/etc/app.conf", "")
 
@@ -59,3 +70,10 @@ def test_the_address_of_the_recipe_follows_a_unit_whose_condition_is_not_met(lab
     lab.shell("node1", "node", "online", "node2").ok()
     await_on_node2(lab, "shop@1")
     assert await_address(lab, not_on="node1") == "node2"
+
+
+@pytest.mark.needs("curl")
+def test_a_url_that_fails_has_the_words_of_its_unit(lab: HashelldLab):
+    url = "primitive url ocf:hashell:Url params url=http://127.0.0.1:8080/ op start timeout=6s"
+    lab.configure(f"primitive sick systemd:sick\n{url}\ngroup site sick url\n")
+    wait_until(lambda: "pool exhausted" in lab.shell("node1", "status").out, LIMIT_S, "the cause is told", LOOK_S)
