@@ -258,7 +258,7 @@ def test_lines_before_a_silence_are_no_cause_and_the_keeper_needs_no_file_of_the
     pid = agent.start(command=f"sh -c 'echo no cache: Permission denied; {ON_CUE}; echo giving up; exit 1'")
     agent.agents = AGENTS
     shutil.rmtree(copy)
-    wait_until(lambda: "no cache" in agent.out.read_text(), LIMIT_S, "the line is read")
+    wait_until(lambda: agent.out.exists() and "no cache" in agent.out.read_text(), LIMIT_S, "the line is read")
     let_pass(1.1)
     assert agent.cue(pid) == ["giving up", "exited with status 1"]
 
