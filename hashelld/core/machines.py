@@ -70,6 +70,7 @@ class Machines:
             self._is_unmanaged,
             self._has_dc,
             expects_migration=lambda: bool(state.expects_migration),
+            cib=lambda: state.log.cib,
         )
         self.pills = Pills(state)
         self.delegates = Delegates(state, self._is_joined)
