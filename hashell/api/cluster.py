@@ -39,6 +39,7 @@ _REFUSED: Final = {
     "web": _ENDLESS,
     "status --watch": f"{_ENDLESS}; use events()",
     "events --follow": "use events()",
+    **dict.fromkeys(("resource logs --follow", "resource logs -f"), _ENDLESS),
     "metrics --listen": _ENDLESS,
     **dict.fromkeys(("cib new", "cib use", "cib import"), _NO_STATE),
 }

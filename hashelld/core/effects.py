@@ -158,6 +158,7 @@ class Urgency(Enum):
     STOP = "stop"
     USUAL = "usual"
     MONITOR = "monitor"
+    LOGS = "logs"
 
 
 class Proof(msgspec.Struct, frozen=True, kw_only=True):

@@ -49,7 +49,7 @@ class Machines:
     def __init__(
         self, now: Millis, settings: Settings, stored: Stored, draw: Draw, read: Read, planning: Planning
     ) -> None:
-        runs = Numbering()
+        self.runs = runs = Numbering()
         self.state = state = NodeState(now, settings, stored, draw, planning)
         self.disk = disk = QuorumDiskVote(state)
         self.message_checks = MessageChecks(state)

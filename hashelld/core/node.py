@@ -372,6 +372,8 @@ class Node:
             self._on_lrm(now, [*machines.lrm.disks.on_agent_ended(now, event)])
         elif machines.lrm.journals.owns(event.run):
             self._on_lrm(now, [*machines.lrm.journals.on_agent_ended(event)])
+        elif event.run in self.requests.reads:
+            self.requests.on_read_ended(event)
         elif machines.held.owns(event.run):
             machines.held.on_agent_ended(now, event)
         elif machines.fencer.owns(event.run):

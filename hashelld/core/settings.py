@@ -10,7 +10,7 @@ import msgspec
 from hashelld.cib.diagnostic import suggest
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.features import DEFAULT_DELAY, FEATURES
+from hashelld.wire.features import DEFAULT_DELAY, FEATURES, SERVICE_LOGS
 from hashelld.wire.leaving import LEAVING
 from hashelld.wire.log import Electorate
 from hashelld.wire.sector import INTERVAL_MS, TKO
@@ -149,7 +149,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """The node joins only when sbd runs. sbd owns the watchdog, so `watchdog` is None."""
     plan_batch_max: int = 30
     """At most so many resource actions are under way at once."""
-    features: frozenset[str] = FEATURES | {DEFAULT_DELAY, LEAVING}
+    features: frozenset[str] = FEATURES | {DEFAULT_DELAY, LEAVING, SERVICE_LOGS}
     """What this daemon names in its heartbeats. Tests leave some out, to stand in for a daemon before 0.5.0."""
 
     def __post_init__(self) -> None:

@@ -23,6 +23,7 @@ from hashelld.wire.work import Block, Notice, Replanning, Takeover, UnderWay, Un
 PROTOCOL = 1
 ASK_BYTES_MAX: Final = 7 << 20
 """Limit for a request: a commit can bring the largest configuration. Other requests have at most 1 MiB."""
+PRINTED_LINES_MAX: Final = 2_000
 ISOLATION_MIN_MS: Final = 1_000
 """The shortest cut that a crash test may ask for; the shell chooses the time."""
 ISOLATION_MAX_MS: Final = 60_000
@@ -191,6 +192,8 @@ class GetLog(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-log"):
     """Instead of the log: what the agents of this resource said last."""
     node: NodeId | None = None
     """The node on which they said it; by default this one."""
+    after: tuple[str, ...] | None = None
+    """Instead: what its service has printed since these `LogIs.mark`, of which the first is that of `node`."""
 
 
 class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
@@ -491,6 +494,8 @@ class LogIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="log"):
 
     lines: tuple[str, ...]
     said: tuple[Said, ...] = ()
+    mark: str = ""
+    has_skipped: bool = False
 
 
 class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):

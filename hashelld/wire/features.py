@@ -49,6 +49,7 @@ FEATURES: Final = frozenset(
 """Those of 0.5.0, and of this release."""
 DEFAULT_DELAY: Final = "default-delay"
 """New since 0.5.0: in a pair without a written fencing delay, one node waits."""
+SERVICE_LOGS: Final = "service-logs"
 
 
 def refusal_text(node: str, too_old: Sequence[str]) -> str:

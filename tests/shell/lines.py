@@ -63,6 +63,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource constraints": ("resource constraints web",),
     "resource operations": ("resource operations web",),
     "resource tree": ("resource tree", "resource tree queue"),
+    "resource logs": ("resource logs web",),
     "resource scores": ("resource scores",),
     "resource release": ("resource release web node1 --yes",),
     "resource trace": ("resource trace web",),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from typing import Annotated, Final
 
 from msgspec.structs import replace
@@ -17,7 +16,6 @@ from hashell.outcomes import Outcome
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.resources import effective_agent
-from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import (
     NvPair,
@@ -48,7 +46,7 @@ def resource_trace(
     By default it traces start, monitor and stop.
 
     OCF agents write their traces to /var/lib/heartbeat/trace_ra. `resource untrace` ends the tracing. Other classes of
-    agents cannot be traced: for a systemd unit, read its journal.
+    agents cannot be traced: for a systemd unit, see `resource logs`.
     """
     found = _primitive(session, primitive)
     _check_traceable(session, found)
@@ -94,9 +92,7 @@ def _check_traceable(session: Session, primitive: Primitive) -> None:
     if agent is None or agent.standard == "ocf":
         return
     text = f"{primitive.id} has no OCF shell agent, which a trace needs. For its last failure: describe {primitive.id}"
-    if may_be_unit(agent):
-        text += f"\nFor all that the unit wrote, on its node: journalctl -u {shlex.quote(unit_name(agent.type))}"
-    raise Refused(text)
+    raise Refused(f"{text}\nFor what it has printed: resource logs {primitive.id}")
 
 
 def _with_trace(operation: Operation, value: str | None) -> Operation:

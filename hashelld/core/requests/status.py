@@ -38,7 +38,7 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import FEATURES, OF_ALL_NODES, OLDEST_VERSION, refusal_text
+from hashelld.wire.features import FEATURES, OF_ALL_NODES, OLDEST_VERSION, SERVICE_LOGS, refusal_text
 from hashelld.wire.leaving import LEAVING
 from hashelld.wire.work import FENCING_FAILED, NO_CLAIM, NO_PROMISE, SILENT_PINGS, Notice, UnderWay
 
@@ -144,7 +144,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
         can_forecast=has_quorum,
-        lacked_by={**dict.fromkeys(sorted(FEATURES), ()), LEAVING: _lacking(state, LEAVING)},
+        lacked_by=dict.fromkeys(sorted(FEATURES), ()) | {new: _lacking(state, new) for new in (LEAVING, SERVICE_LOGS)},
         refusals=dict.fromkeys(OF_ALL_NODES, ""),
         pills=machines.pills.known(),
         unpromised=summary.unpromised,

@@ -16,9 +16,9 @@ from hashelld.core.effects import RunAgent, Urgency
 from hashelld.model.ids import LONG_AGO_MS, Millis
 
 
-_EIGHTHS: Final = {Urgency.FENCING: 8, Urgency.STOP: 7, Urgency.USUAL: 6, Urgency.MONITOR: 5}
+_EIGHTHS: Final = {Urgency.FENCING: 8, Urgency.STOP: 7, Urgency.USUAL: 6, Urgency.MONITOR: 5, Urgency.LOGS: 1}
 """An agent starts while fewer agents run than this share of the room. The most urgent come first."""
-_PACED: Final = (Urgency.USUAL, Urgency.MONITOR)
+_PACED: Final = (Urgency.USUAL, Urgency.MONITOR, Urgency.LOGS)
 """Stops and fencings never pause: other nodes count on their being done in time."""
 
 

@@ -66,4 +66,4 @@ class Readers:
 def _is_action(effect: Effect) -> bool:
     if isinstance(effect, Send):
         return isinstance(effect.envelope.body, (Order, JoinRequest))
-    return isinstance(effect, RunAgent) and effect.urgency is not Urgency.MONITOR
+    return isinstance(effect, RunAgent) and effect.urgency not in (Urgency.MONITOR, Urgency.LOGS)

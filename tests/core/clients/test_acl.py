@@ -43,7 +43,7 @@ from hashelld.wire.client import (
     Subscribe,
 )
 from hashelld.wire.drops import DROPS, Dropped
-from hashelld.wire.features import FEATURES, FORECASTS
+from hashelld.wire.features import FEATURES, FORECASTS, SERVICE_LOGS
 from hashelld.wire.leaving import LEAVING
 from hashelld.wire.log import Author
 from tests.core.alone import ANNA, EVE, N1, ROOT, Alone
@@ -63,7 +63,7 @@ def test_forecasts_are_offered_only_to_those_who_may_ask_for_them() -> None:
 def test_a_daemon_does_not_seem_older_to_a_shell_of_0_5_0_whose_user_may_not_read_the_status() -> None:
     status = cluster("write ref:vip").ask(ANNA, GetStatus())
     assert status.is_restricted
-    assert status.lacked_by == dict.fromkeys((FEATURES | {LEAVING}) - {FORECASTS}, ())
+    assert status.lacked_by == dict.fromkeys((FEATURES | {LEAVING, SERVICE_LOGS}) - {FORECASTS}, ())
     assert status.refusals == dict.fromkeys(("sbd", "arbiter-changes", "remote-nodes", "tickets"), "")
 
 
