@@ -24,6 +24,7 @@ from hashelld.wire.client import PRINTED_LINES_MAX, GetLog, LogIs
 from hashelld.wire.features import SERVICE_LOGS
 
 
+_PROCESS: Final = "ocf:hashell:Process"
 _RECENT_MS: Final = 600_000
 Follow = Annotated[bool, flag("or -f: go on with new lines until Ctrl-C, also after a move")]
 Lines = Annotated[int, number("or -n: show only this many of the last lines (default: 20)", 10, 50, 500)]
@@ -64,10 +65,8 @@ def resource_logs(
 class _Reader:
     def __init__(self, session: Session, resource: str, node: NodeId | None) -> None:
         self._session, self._node, cib = session, node, session.applied().cib
-        agents = {
-            ResourceId(one): effective_agent(cib, cib.find(one)) for one in (resource, *members_of(cib, resource))
-        }
-        self.names = [name for name, one in agents.items() if may_be_unit(one) or str(one) == "ocf:hashell:Process"]
+        agents = {name: effective_agent(cib, cib.find(name)) for name in (resource, *members_of(cib, resource))}
+        self.names = [ResourceId(name) for name, one in agents.items() if may_be_unit(one) or str(one) == _PROCESS]
         units = [f"-u {shlex.quote(unit_name(one.type))}" for one in agents.values() if one and may_be_unit(one)]
         self.advice = f"On its node, run: journalctl {' '.join(units)}" if units else "Read its log file on its node."
         self._names_nodes = not self.names or clone_of(cib, self.names[0]) is not None
@@ -134,7 +133,7 @@ class _Reader:
         after = (self._marks[node, name], self._marks.get(name, "")) if (node, name) in self._marks else ()
         try:
             if node in self._session.status().lacked_by.get(SERVICE_LOGS, (node,)):
-                raise Refused(f"hashelld is too old for that. {self.advice}", code="old")
+                raise Refused(f"hashelld is too old for that. {self.advice}")  # noqa: TRY301 - told like a refusal
             answer = self._session.expect(GetLog(limit, name, node, after), LogIs, timeout_ms=6_000)
         except (Refused, TimedOut, Unreachable) as error:
             if error.problems[0].code in ("permission", "token"):

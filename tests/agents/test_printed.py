@@ -1,0 +1,115 @@
+"""The reader of what a program has printed: each line once, gaps are told, and no file does harm."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import pytest
+
+import hashelld
+
+
+READER = Path(hashelld.__file__).parent / "agents" / "ocf" / "hashell" / "_printed"
+
+
+def run(file: Path, *marks: str, limit: int = 2_000, user: str = "") -> subprocess.CompletedProcess[bytes]:
+    variables = {"OCF_RESKEY_logfile": str(file), "OCF_RESKEY_user": user, "HASHELL_AFTER": " ".join(marks)}
+    words = (sys.executable, "-I", "-S", str(READER), str(limit))
+    return subprocess.run(words, env=variables, capture_output=True, check=False, timeout=60)
+
+
+class Follower:
+    def __init__(self, file: Path) -> None:
+        self.file, self.marks, self.has_skipped = file, (), False
+
+    def read(self, limit: int = 2_000) -> bytes:
+        ran = run(self.file, *self.marks, limit=limit)
+        assert ran.returncode == 0, ran.stderr
+        mark, *skipped = ran.stdout.decode().split()
+        self.marks, self.has_skipped = (mark,), bool(skipped)
+        return ran.stderr
+
+    def append(self, text: bytes) -> None:
+        with self.file.open("ab") as file:
+            file.write(text)
+
+    def rotate(self) -> None:
+        self.file.rename(f"{self.file}.1")
+
+
+@pytest.fixture
+def log(tmp_path: Path) -> Follower:
+    return Follower(tmp_path / "log")
+
+
+def test_each_whole_line_comes_once_also_across_a_rotation(log: Follower):
+    assert log.read() == b""
+    log.append(b"a\nb\nc")
+    assert log.read() == b"a\nb\n"
+    log.append(b"c\nd")
+    log.rotate()
+    assert (log.read(), log.has_skipped) == (b"cc\n", False)
+    log.append(b"d\ne\n")
+    assert (log.read(), log.has_skipped) == (b"dd\ne\n", False)
+    assert (log.read(), log.has_skipped) == (b"", False)
+    assert Follower(log.file).read(limit=3) == b"cc\ndd\ne\n"
+
+
+def test_a_file_that_was_rotated_twice_has_a_gap(log: Follower):
+    log.append(b"1\n")
+    log.read()
+    for text in (b"2\nhalf a sec", b"ret\n3\n"):
+        log.rotate()
+        log.append(text)
+    assert (log.read(), log.has_skipped) == (b"3\n", True)
+
+
+def test_a_copy_of_a_truncated_file_is_not_repeated(log: Follower):
+    log.append(b"old\n")
+    log.read()
+    Path(f"{log.file}.1").write_bytes(b"old\n")
+    log.file.write_bytes(b"new\nnewer\n")
+    assert (log.read(), log.has_skipped) == (b"newer\n", True)
+
+
+def test_a_shared_file_goes_on_at_the_mark_of_the_other_node(log: Follower):
+    log.append(b"first\n")
+    log.read()
+    log.append(b"second\n")
+    assert run(log.file, "-", *log.marks).stderr == b"second\n"
+
+
+@pytest.mark.parametrize(
+    "flood",
+    [b"x\n" * 3_000, b"x" * 99 * 1_000 + b"\n" + b"y" * 99_000 + b"\n", (b"x" * 99 + b"\n") * 700],
+    ids=["lines", "long", "bytes"],
+)
+def test_a_flood_is_bounded_and_its_gap_is_told(log: Follower, flood: bytes):
+    log.read()
+    log.append(flood + b"last\n")
+    text = log.read()
+    assert (text.endswith(b"\nlast\n"), len(text) <= 60_000, log.has_skipped) == (True, True, True)
+    assert (log.read(), log.has_skipped) == (b"", False)
+
+
+def test_a_fifo_is_not_opened(log: Follower):
+    os.mkfifo(log.file)
+    assert run(log.file).stderr.endswith(b"it is not a regular file\n")
+
+
+@pytest.mark.needs("root")
+def test_a_link_gives_nothing_that_the_user_of_the_program_cannot_read():
+    """The files are in /tmp, because only root may enter pytest's directory."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        target, link = Path(folder, "target"), Path(folder, "link")
+        target.parent.chmod(0o755)
+        target.write_text("text\n")
+        link.symlink_to(target)
+        target.chmod(0o644)
+        assert run(link, user="nobody").stderr == b"text\n"
+        target.chmod(0o640)
+        assert run(link, user="nobody").stderr == f"{link}: Permission denied\n".encode()
