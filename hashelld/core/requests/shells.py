@@ -178,7 +178,7 @@ class Requests:
         origin, _ = self.reads.pop(event.run)
         if event.rc != 0:
             why = tail(event.stderr) if event.rc == 1 else event.error or "it took too long"
-            self._machines.clients.answer(origin, Refused("unreadable", why))
+            self._machines.clients.answer(origin, Refused("invalid", why))
             return
         lines = map(clean, event.stderr.split("\n")[:-1])
         shown = tuple(line if len(line) <= LINE_LENGTH_MAX else f"{line[:LINE_LENGTH_MAX]} ..." for line in lines)

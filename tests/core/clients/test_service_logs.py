@@ -37,7 +37,7 @@ def test_few_read_at_once_and_after_all_agents():
     assert ask(alone, "a") == ask(alone, "a:1") == "busy"
     assert [type(ask(alone, name)) for name in "bcd"] == [RunAgent, RunAgent, str]
     effects = alone.node.step(alone.now, AgentEnded(run=first.run, rc=None, stderr="half a sec"))
-    assert [one.answer for one in effects if isinstance(one, Reply)] == [Refused("unreadable", "it took too long")]
+    assert [one.answer for one in effects if isinstance(one, Reply)] == [Refused("invalid", "it took too long")]
     assert isinstance(ask(alone, "d"), RunAgent)
 
 
