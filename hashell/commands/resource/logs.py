@@ -16,6 +16,7 @@ from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.views.render import show
+from hashelld.agents.ocf import PROCESS
 from hashelld.cib.resources import clone_of, effective_agent, members_of
 from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -24,7 +25,6 @@ from hashelld.wire.client import PRINTED_LINES_MAX, GetLog, LogIs
 from hashelld.wire.features import SERVICE_LOGS
 
 
-_PROCESS: Final = "ocf:hashell:Process"
 _RECENT_MS: Final = 600_000
 Follow = Annotated[bool, flag("or -f: go on with new lines until Ctrl-C, also after a move")]
 Lines = Annotated[int, number("or -n: show only this many of the last lines (default: 20)", 10, 50, 500)]
@@ -66,11 +66,11 @@ class _Reader:
     def __init__(self, session: Session, resource: str, node: NodeId | None) -> None:
         self._session, self._node, cib = session, node, session.applied().cib
         agents = {name: effective_agent(cib, cib.find(name)) for name in (resource, *members_of(cib, resource))}
-        self.names = [ResourceId(name) for name, one in agents.items() if may_be_unit(one) or str(one) == _PROCESS]
+        self.names = [ResourceId(name) for name, one in agents.items() if may_be_unit(one) or one == PROCESS]
         units = [f"-u {shlex.quote(unit_name(one.type))}" for one in agents.values() if one and may_be_unit(one)]
         self.advice = f"On its node, run: journalctl {' '.join(units)}" if units else "Read its log file on its node."
         self._names_nodes = not self.names or clone_of(cib, self.names[0]) is not None
-        self.rows: list[tuple[str, str, str]] = []
+        self.rows: list[tuple[NodeId, ResourceId, str]] = []
         self.notes: list[str] = []
         self._marks: dict[object, str] = {}  # For each node and instance; and for each instance, of its last line.
         self._idle: dict[object, tuple[bool, int] | None] = {}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import signal
 import subprocess
@@ -16,6 +17,7 @@ import hashell
 from hashell.errors import Usage
 from tests.labs.loopback import Daemon, LoopbackCluster, end_agents, environment
 from tests.labs.waiting import wait_until
+from tests.shell.api.host.laptop import Laptop
 from tests.shell.data.schema import check_schema
 
 
@@ -119,6 +121,24 @@ def test_a_clone_of_a_group_stands_for_its_programs(cluster: LoopbackCluster):
     )
     assert "last words" in cluster["node1"].shell("resource", "logs", "mute").ok().err
     cluster["node1"].shell("resource", "stop", "all").ok()
+
+
+@pytest.mark.release
+def test_another_machine_follows_a_logfile_that_nobody_keeps_open(cluster: LoopbackCluster, tmp_path: Path):
+    file, laptop = tmp_path / "log", Laptop(tmp_path)
+    file.write_text("first\n")
+    configure(cluster, program(cluster, "quiet", "", f"logfile={file} meta target-role=Stopped"))
+    laptop.add_host("up", cluster["node1"].socket)
+    assert laptop.run("--host", "up", "resource", "logs", "quiet", "node2").ok().out == "first\n"
+    assert file not in {Path(os.path.realpath(one)) for one in Path(f"/proc/{cluster['node2'].pid}/fd").iterdir()}
+    with laptop.start("--host", "up", "resource", "logs", "quiet", "node2", "-f") as child:
+        assert child.stdout is not None
+        assert child.stdout.readline() == "first\n"
+        with file.open("a") as log:
+            log.write("second\n")
+        assert child.stdout.readline() == "second\n"
+        child.send_signal(signal.SIGINT)
+        assert "Traceback" not in child.communicate(timeout=LIMIT_S)[1]
 
 
 @pytest.mark.release

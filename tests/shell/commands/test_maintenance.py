@@ -290,7 +290,7 @@ def test_utilization_and_attributes() -> None:
 
 @pytest.mark.parametrize(
     ("agent", "advice"),
-    [("systemd:nginx", "journalctl -u nginx.service"), ("@unit", "journalctl -u app.service"), ("lsb:x", "describe a")],
+    [("systemd:nginx", "resource logs a"), ("@unit", "resource logs a"), ("lsb:x", "describe a")],
 )
 def test_only_ocf_agents_are_traced(agent: str, advice: str) -> None:
     shell = Shell(f"rsc_template unit systemd:app\nprimitive a {agent}")
