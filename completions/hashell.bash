@@ -2,7 +2,7 @@
 
 _hashell_top=$'resource\nnode\nconfigure\ncluster\ncib\nmaintenance\nhistory\nra\nscript\ntools\noptions\nacknowledge\napply\ncheck\ncompletion\ndemo\ndescribe\nevents\nfailback\nhelp\nmetrics\nmon\npcs\nreport\nschema\nsimulate\nstatus\nundo\nverify\nversion\nweb'
 declare -gA _hashell_levels=(
-    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ncreate\ndelete\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrelease\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nupdate\nutilization\nwhy\nhelp'
+    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ncreate\ndelete\ndemote\nfailback\nfailcount\nlocate\nlogs\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrelease\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nupdate\nutilization\nwhy\nhelp'
     ["node"]=$'attribute\nclearstate\ndelete\nfence\nfence-history\nmaintenance\nonline\npower\nready\nserver\nshow\nstandby\nstatus-attr\nutilization\nhelp'
     ["constraint"]=$'colocation\ndelete\nlist\nlocation\norder\nticket\nhelp'
     ["stonith"]=$'cleanup\nconfig\nconfirm\ncreate\ndelete\ndescribe\ndisable\nenable\nfence\nhistory\nlevel\nlist\nstatus\ntest\nupdate\nhelp'
@@ -24,6 +24,7 @@ declare -gA _hashell_resources=(
     ["resource demote"]=1
     ["resource failcount"]=1
     ["resource locate"]=99
+    ["resource logs"]=1
     ["resource maintenance"]=1
     ["resource manage"]=99
     ["resource meta"]=1

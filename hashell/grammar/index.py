@@ -35,6 +35,7 @@ resource demote commands.resource.start_stop Demote all instances of a promotabl
 resource failback commands.resource.failback Move resources home, or set their failback policy.
 resource failcount commands.resource.failures Show, set or clear the fail counts of a resource.
 resource locate commands.resource.show Print where resources run.
+resource logs commands.resource.logs Show what a unit or program has printed.
 resource maintenance commands.resource.start_stop Begin or end the maintenance of a resource.
 resource manage commands.resource.start_stop Let the cluster manage resources again.
 resource meta commands.resource.parameters Set, delete or show a meta attribute of a resource.
@@ -256,6 +257,7 @@ SHORT_FORMS: Final = {
     "links": ("cluster", "links"),
     "locate": ("resource", "locate"),
     "log": ("history", "log"),
+    "logs": ("resource", "logs"),
     "manage": ("resource", "manage"),
     "meta": ("resource", "meta"),
     "move": ("resource", "move"),
