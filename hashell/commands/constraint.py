@@ -6,7 +6,7 @@ from functools import partial
 from typing import Annotated, Final
 
 from hashell.configuration.objects import resource_of
-from hashell.grammar.kinds import Kind, ResourceRef, constraint_candidates
+from hashell.grammar.kinds import Kind, ResourceRef
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
@@ -29,6 +29,13 @@ def _accepts(name: str, scope: Scope, word: str, before: tuple[str, ...]) -> boo
     return is_acceptable(scope, (LEVEL, name, *before), word)
 
 
+def _constraints(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    from hashell.configuration.constraint_words import meaning_of
+
+    cib = scope.cib()
+    return [Candidate(one.id, meaning_of(cib, one)) for one in cib.constraints if one.id not in before]
+
+
 def _words_of(name: str) -> Kind:
     """The words of a command. The names among them are checked, like the arguments of other commands."""
     offer, accepts = partial(_offered, name), partial(_accepts, name)
@@ -40,14 +47,7 @@ ColocationWord = Annotated[str, _words_of("colocation")]
 OrderWord = Annotated[str, _words_of("order")]
 TicketWord = Annotated[str, _words_of("ticket")]
 ConstraintRef = Annotated[
-    str,
-    Kind(
-        name="constraint",
-        help="a constraint's id",
-        offer=constraint_candidates,
-        is_known_only=True,
-        takes_patterns=True,
-    ),
+    str, Kind(name="constraint", help="a constraint's id", offer=_constraints, is_known_only=True, takes_patterns=True)
 ]
 
 

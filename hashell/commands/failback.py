@@ -5,13 +5,28 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Annotated
 
-from hashell.grammar.kinds import Kind, ResourceRef, node_candidates
+from hashell.grammar.kinds import Kind, node_candidates, resource_candidates
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.wire.client import view_of
 
 
+def _away_first(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    from hashell.planning.failback.away import away_from_home
+    from hashell.planning.failback.failovers import past_in
+
+    status = scope.status()
+    away = {one.resource for one in away_from_home(view_of(status, scope.applied().cib), past_in(status))}
+    return sorted(resource_candidates(scope, before), key=lambda one: one.text not in away)
+
+
+Returning = Annotated[
+    ResourceId,
+    Kind(name="resource", help="a resource's id", offer=_away_first, is_known_only=True, takes_patterns=True),
+]
 Home = Annotated[
     NodeId, Kind(name="node", help="only resources whose home is this node", offer=node_candidates, is_known_only=True)
 ]
@@ -34,7 +49,7 @@ WaitLonger = Annotated[
 )
 def failback(
     session: Session,
-    *resources: ResourceRef,
+    *resources: Returning,
     node: Home | None = None,
     wait: WaitLonger = False,
 ) -> Outcome:

@@ -176,8 +176,9 @@ def node_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidat
 
 
 def object_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
-    """All objects of the configuration, without those already given."""
-    return [Candidate(found.id, _describe(found)) for found in scope.cib().objects if found.id not in before]
+    """All objects of the configuration, without those already given. Nodes and properties come last."""
+    objects = sorted(scope.cib().objects, key=lambda found: isinstance(found, Node | Properties))
+    return [Candidate(found.id, _describe(found)) for found in objects if found.id not in before]
 
 
 def constraint_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:

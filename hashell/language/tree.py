@@ -88,4 +88,5 @@ def _by_text(words: Sequence[Word]) -> dict[str, Word]:
 def _parts(text: str) -> tuple[str, ...]:
     name, _, value = text.partition("=")
     head, _, tail = text.partition(":")
-    return name, value, head, tail, text.strip("@$:()[]{}"), *value.split(","), *text.split(",")
+    short = text.removeprefix("ocf:heartbeat:")
+    return name, value, head, tail, short, text.strip("@$:()[]{}"), *value.split(","), *text.split(",")

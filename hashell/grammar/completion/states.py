@@ -183,7 +183,6 @@ LIKELY_RESOURCES: Final[dict[str, Likely]] = {
     "resource restart": _runs,
     "resource move": _can_move,
     "resource ban": _runs,
-    "failback": _can_move,
     "resource failback": _can_move,
     "resource clear": _was_moved,
     "resource cleanup": _has_failed,

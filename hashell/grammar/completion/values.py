@@ -45,13 +45,19 @@ _MEANINGS: Final = {
     "on-fail=demote": "demote it, without a restart",
     "on-fail=fence": "fence the node",
     "on-fail=standby": "move everything off the node",
+    "no-quorum-policy=stop": "stop the resources",
+    "no-quorum-policy=freeze": "keep what runs, and take nothing over",
+    "no-quorum-policy=ignore": "go on; a resource may then run twice",
+    "no-quorum-policy=demote": "demote what is promoted, stop what has no roles",
+    "no-quorum-policy=fence": "reset the node; without a watchdog, like stop",
+    "no-quorum-policy=suicide": "the older name of fence",
 }
 _USUAL: Final = {
     "resource-stickiness": words("100:: stay, unless a preference is stronger", "inf:: never move back"),
     "migration-threshold": words("1:: move at the first failure", "3:: move at the third failure"),
     "container-attribute-target": words("host:: the node that runs the container"),
     "cidr_netmask": words("24", "16", "32", "64"),
-    "fstype": words("ext4", "xfs", "btrfs", "nfs", "gfs2", "ocfs2"),
+    "fstype": words("ext4", "xfs", "btrfs", "nfs"),
 }
 OF_CLONES: Final = re.compile(r"clone-|promot|notify|globally-|ordered|interleave")
 _LOGIN: Final = ("ip", "username", "password")

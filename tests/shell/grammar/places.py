@@ -43,7 +43,11 @@ role viewer read cib
 _ACTIONS = (AdvisedAction(name="start", timeout="20s"), AdvisedAction(name="monitor", timeout="20s", interval="10s"))
 _PARAMETERS = {
     "IPaddr2": (Parameter(name="nic", shortdesc="Interface"), Parameter(name="ip", required=True, shortdesc="Address")),
-    "Filesystem": (Parameter(name="directory", required=True), Parameter(name="fast", type="boolean")),
+    "Filesystem": (
+        Parameter(name="directory", required=True),
+        Parameter(name="fast", type="boolean"),
+        Parameter(name="fstype"),
+    ),
     "Dummy": (Parameter(name="state"),),
     "fence_ipmilan": (
         Parameter(name="action", required=True, default="reboot"),

@@ -7,6 +7,7 @@ import pytest
 from hashell.errors import Unreachable
 from hashell.grammar.completion.complete import choice_on_line, complete
 from hashell.status.overview import node_lines
+from hashelld.model.agents.unsupported import TABLE
 from tests.shell.grammar.places import full_session
 from tests.shell.grammar.scene import session_of
 
@@ -139,3 +140,26 @@ def test_lines_of_pcs_are_offered_names_and_values():
     assert first("pcs resource create vip IPaddr2 ", 2, "") == ["ip=", "nic="]
     assert first("pcs resource meta web target-role=Sto", level="") == ["target-role=Stopped"]
     assert first("pcs property set no-quorum-policy=fr", level="") == ["no-quorum-policy=freeze"]
+
+
+def test_a_constraint_is_offered_with_its_meaning():
+    assert offered("constraint delete ", "")["apps-home"] == "apps prefers node1 (100)"
+    assert "apps-home" not in offered("constraint delete apps-home ", "")
+
+
+def test_nodes_are_the_last_objects_to_delete():
+    assert list(offered("delete "))[-3:] == ["node1", "node2", "node3"]
+
+
+def test_no_value_is_offered_that_hashelld_cannot_run():
+    refused = [one for one in TABLE if one.parameter == "fstype"]
+    found = list(offered("primitive x Filesystem fstype="))
+    assert refused
+    assert "fstype=ext4" in found
+    assert [value for one in refused for value in one.values if f"fstype={value}" in found] == []
+
+
+def test_each_policy_without_quorum_is_explained():
+    found = offered("property no-quorum-policy=")
+    assert len(found) == 6
+    assert [text for text, about in found.items() if about in ("", "default")] == []

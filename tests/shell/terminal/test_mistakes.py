@@ -11,6 +11,7 @@ from hashell.terminal.prompt.mistakes import CHECKED_OBJECTS_MAX, remarks
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
+from tests.shell.grammar.places import full_session
 from tests.shell.grammar.scene import session_of
 
 
@@ -44,7 +45,7 @@ def test_correct_lines_have_no_marks(line):
         ("primitive x ocf:heartbeat:IPaddr2 ip=192.0.2.1 nosuch=1 ", ["nosuch=1"]),
         ("primitive x ocf:heartbeat:IPaddr2 ip=192.0.2.1 mode=three nosuch=1 ", ["mode=three", "nosuch=1"]),
         ("location l nosuch 100: node1 ", ["nosuch"]),
-        ("primitive web ocf:heartbeat:Dummy ", ["web"]),
+        ("primitive vip ocf:heartbeat:IPaddr2 ip=192.0.2.1 ", ["vip"]),
         ("resource stop nosuch ", ["nosuch"]),
         ("status --nosuch ", ["--nosuch"]),
     ],
@@ -121,3 +122,10 @@ def test_only_the_latest_text_is_reported(check):
         changed.clear()
         assert changed.wait(10)
     assert live.remarks_on("") == ()
+
+
+def test_an_agent_is_not_questioned_while_the_menu_offers_one():
+    line, session = "primitive x ocf:heartbeat:IP", full_session("configure")
+    assert remarks(line, len(line), session) == ()
+    (found,) = remarks(f"{line} ", len(line) + 1, session)
+    assert line[found.start : found.end] == "ocf:heartbeat:IP"

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
 from hashell.grammar.bind import Call, call_of
+from hashell.grammar.completion.complete import complete
 from hashell.outcomes import Message, Planned
 from hashell.planning.failback.away import temporary_constraints
 from hashell.views.as_json import to_json
@@ -296,3 +297,8 @@ def test_the_abbreviations_of_failcount_stay(word: str):
     call = call_of(f"resource {word} web show", Cluster(WEB).session)
     assert isinstance(call, Call)
     assert call.command.name == "failcount"
+
+
+def test_tab_begins_with_what_is_away():
+    cluster = after_standby(VIP + "location vip-home vip 100: node3\n" + WEB)
+    assert [one.text for one in complete("failback ", 9, cluster.session)] == ["web", "vip"]
