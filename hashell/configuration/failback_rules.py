@@ -215,11 +215,11 @@ def _home(session: Session, view: ClusterView, top: Item) -> Location:
     present = [situation.node_id(at) for at in seats(top, is_role=top.is_promotable)]
     home = next((one.home for one in away if one.is_role == top.is_promotable), next(iter(present), None))
     if home is None or len(present) > 1 or top.is_promotable:
-        role = " role=Promoted" if top.is_promotable else ""
-        raise Refused(
-            f"No constraint names a home for {top.id}, so the cluster would not know where to move it. Name one first: "
-            f"configure location {top.id}-home {top.id}{role} {HOME_SCORE}: {home or 'NODE'}"
-        )
+        line = f"constraint location {top.id} prefers {home or 'NODE'}={HOME_SCORE}"
+        if top.is_promotable:
+            line = f"configure location {top.id}-home {top.id} role=Promoted {HOME_SCORE}: {home or 'NODE'}"
+        why = f"No constraint names a home for {top.id}, so the cluster would not know where to move it."
+        raise Refused(f"{why} Name one first: {line}")
     return Location(id=ConstraintId(f"{top.id}{HOME}"), resource=ResourceId(top.id), node=home, score=str(HOME_SCORE))
 
 

@@ -122,7 +122,7 @@ class RunningDemo:
             edits += set_property(cib, FENCING, str(is_on).lower())
         text = (
             f"Fencing is on: the cluster has the toy {DEVICE} reboot a lost node\n"
-            "before it takes over. Try demo cut node1, then node fence-history."
+            "before it takes over. Try demo cut node1, then stonith history."
             if is_on
             else "Fencing is off: the cluster takes over without making sure that a node is off."
         )

@@ -6,6 +6,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.grammar.daily import SYNONYMS
 from hashell.grammar.kinds import resource_candidates
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, all_commands
 
@@ -29,7 +30,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def rows() -> list[Row]:
-    """All commands for the command line, without those that move between levels: they are only for the prompt."""
+    """All commands for the command line, without synonyms and without those that move between the prompt's levels."""
     return [
         Row(
             level="" if one.level == EVERYWHERE else one.level,
@@ -37,7 +38,7 @@ def rows() -> list[Row]:
             resources=_resources(one),
         )
         for one in all_commands()
-        if one.level != EVERYWHERE or one.name == "help"
+        if (one.level != EVERYWHERE or one.name == "help") and one.path not in SYNONYMS
     ]
 
 

@@ -7,9 +7,9 @@ from typing import Final
 
 from hashell.distributions import fitted, own_os_release
 from hashell.grammar.bind import COMMON
-from hashell.grammar.daily import TASKS, daily_words, ways_text
+from hashell.grammar.daily import FIRST_SCREEN, SYNONYMS, TASKS, daily_words, ways_text
 from hashell.grammar.index import SHORT_FORMS
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries, summary_of
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, summaries, summary_of
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.grammar.words import split
 from hashell.outcomes import Help, HelpPart
@@ -64,15 +64,19 @@ def is_statement(command: Command) -> bool:
 def level_help(level: str, width: int = WIDTH) -> Help:
     """The help of a level, on one screen: its daily commands by task, and the names of the others."""
     rows = [
-        ("" if at else task, name, summary_of(f"{level} {name}".lstrip()))
+        ("" if at else task, name, summary_of(name if " " in name else f"{level} {name}"))
         for task, names in TASKS.get(level, {}).items()
         for at, name in enumerate(names)
     ]
     if level:
-        rest = sorted(summaries(level).keys() - set(daily_words(level)))
+        same = {name for name in summaries(level) if f"{level} {name}" in SYNONYMS}
+        rest = sorted(summaries(level).keys() - set(daily_words(level)) - same)
+        same.update(*(filter(str.isalpha, one.aliases) for one in commands_of(level).values() if one.level == level))
         rows += [("Others", "", ", ".join(rest))] if rest else []
+        rows += [("Aliases", "", ", ".join(sorted(same)))] if same else []
         rows.append(("More", "", f"help {level} COMMAND{f', help {level} all' if rest else ''}; up leaves a level"))
     else:
+        rows = [*FIRST_SCREEN] if width >= WIDTH else [(task, "", name or text) for task, name, text in FIRST_SCREEN]
         rows.insert(0, ("Manual", "", "man 7 hashell. Tab completes; in bash: source <(hashell completion bash)"))
         rows.append(("More", "", "help COMMAND, help LEVEL, help all, help topics, help WORD; quit leaves."))
     title = HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "")
@@ -138,7 +142,7 @@ def usage_help() -> Help:
             HelpPart(text="usage: hashell [OPTION …] [LEVEL COMMAND …]", is_typed=True),
             HelpPart(text="Without a command, hashell starts its prompt. To try it: hashell demo"),
             HelpPart(text="The manual starts at hashell(7): man 7 hashell"),
-            HelpPart(title="Daily commands", rows=tuple((task, ", ".join(paths)) for task, paths in TASKS[""].items())),
+            HelpPart(lines=tuple(_by_task(FIRST_SCREEN, WIDTH))),
             HelpPart(title="Options", rows=tuple(options)),
             HelpPart(title="Levels", rows=_levels()),
             HelpPart(title="Exit status", rows=tuple(status)),

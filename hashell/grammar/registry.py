@@ -37,7 +37,7 @@ class Level(msgspec.Struct, frozen=True, kw_only=True):
 
 LEVELS: Final[dict[str, Level]] = {
     "": Level(help="the top"),
-    "resource": Level(help="start, stop and move what the cluster runs", aliases=("rsc",)),
+    "resource": Level(help="add, start, stop and move what the cluster runs", aliases=("rsc",)),
     "node": Level(help="standby, fencing and attributes of the machines"),
     "constraint": Level(help="placement and start order of resources", alone="list"),
     "stonith": Level(help="add and test fencing devices, and fence nodes", alone="status"),

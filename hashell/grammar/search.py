@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.distributions import own_os_release
-from hashell.grammar.daily import TASKS, daily_words, usual_for
+from hashell.grammar.daily import WAYS, daily_words, usual_for
 from hashell.grammar.registry import LEVELS, all_commands
 from hashell.grammar.topics import TOPICS, stem
 from hashell.outcomes import Candidate
@@ -71,7 +71,7 @@ def _entries(recipes: Iterable[Candidate]) -> Iterator[Entry]:
     for one in all_commands():
         own = (parameter for parameter in one.parameters if parameter.name not in ("dry-run", "wait"))
         meanings = (text for parameter in own for row in parameter.explained() for text in row)
-        is_first = any(one.path in paths for paths in TASKS[""].values())
+        is_first = any(one.path == ways[0] for ways in WAYS.values())
         daily_bonus = 2 if one.name in daily_words(one.level) else 0
         yield Entry(
             line=f"help {one.path}",

@@ -48,7 +48,7 @@ _DISK: Final = "device=/dev/disk/by-id/wwn-0x6001"
 _RACE: Final = "The delay lets node1 win if two nodes fence each other"
 _TEST: Final = (
     "Test it. Only `cluster crash-test fence node2`, a real reboot, proves the right to switch",
-    "cluster health --fencing",
+    "stonith test",
 )
 
 # fmt: off
@@ -62,7 +62,7 @@ DEVICE_TOPICS: Final = {
         package="fence-agents-pve",
         steps=(
             (f"Add the device, with the VMID of each node. {_RACE}",
-             "configure primitive fence-pve stonith:fence_pve params ip=pve.example.com username=hafence@pve "
+             "stonith create fence-pve fence_pve ip=pve.example.com username=hafence@pve "
              f'password=PASSWORD pve_node_auto=true pcmk_host_map="node1:101;node2:102" {_OF_DEVICE}'),
             _TEST,
             ("Proxmox does not stop a guest that a backup has locked. To cover that, see", "help cluster sbd"),
@@ -78,7 +78,7 @@ DEVICE_TOPICS: Final = {
         package="fence-agents-vmware-rest",
         steps=(
             (f"Add the device, with the name of each node's guest. {_RACE}",
-             "configure primitive fence-vmware stonith:fence_vmware_rest params ip=vcenter.example.com ssl_secure=true "
+             "stonith create fence-vmware fence_vmware_rest ip=vcenter.example.com ssl_secure=true "
              f'username=hafence@vsphere.local password=PASSWORD pcmk_host_map="node1:vm1;node2:vm2" {_OF_DEVICE}'),
             _TEST,
         ),
@@ -93,7 +93,7 @@ DEVICE_TOPICS: Final = {
         package="fence-agents-virsh",
         steps=(
             (f"Add a device for each hypervisor, with the names of its guests. {_RACE}",
-             "configure primitive fence-kvm stonith:fence_virsh params ip=kvm.example.com username=root "
+             "stonith create fence-kvm fence_virsh ip=kvm.example.com username=root "
              'identity_file=/root/.ssh/fence ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" '
              f"{_OF_DEVICE}"),
             _TEST,
@@ -110,7 +110,7 @@ DEVICE_TOPICS: Final = {
         package="fence-agents-redfish",
         steps=(
             (f"Add the device of node2, and likewise one for each other node. {_RACE}",
-             "configure primitive fence-node2 stonith:fence_redfish params ip=node2-bmc.example.com username=hafence "
+             "stonith create fence-node2 fence_redfish ip=node2-bmc.example.com username=hafence "
              f"password=PASSWORD pcmk_host_list=node2 pcmk_reboot_timeout=120s {_OF_DEVICE}"),
             _TEST,
         ),
@@ -127,9 +127,9 @@ TOPICS: Final = (
         steps=(
             ("See the recipes, and what one of them needs", "script list", "script show service"),
             ("Add a systemd unit with its own address", "script run service id=shop unit=nginx ip=192.0.2.10"),
-            ("Or read about an agent, and define a resource with it", "ra info ocf:hashell:Dummy",
-             "configure primitive test ocf:hashell:Dummy op monitor interval=10s"),
-            ("Look at it, and delete it", "describe test", "configure delete test"),
+            ("Or read about an agent, and add a resource with it", "ra info ocf:hashell:Dummy",
+             "resource create test ocf:hashell:Dummy"),
+            ("Look at it, and delete it", "describe test", "resource delete test"),
             ("For other kinds of services, see", "help disks", "help containers", "help guests", "help cron",
              "help servers"),
         ),
@@ -143,7 +143,7 @@ TOPICS: Final = (
         "the data belongs on a shared or replicated disk.",
         steps=(
             ("Add a container; ocf:heartbeat:podman takes the same parameters",
-             'configure primitive shop ocf:heartbeat:docker params image=nginx:1.26 run_opts="-p 8080:80" '
+             'resource create shop ocf:heartbeat:docker image=nginx:1.26 run_opts="-p 8080:80" '
              "op start timeout=90s op stop timeout=90s op monitor interval=30s timeout=30s"),
             ("For Compose, write a unit that stays in the foreground, with `docker compose up "
              "--abort-on-container-exit`. After `up -d`, nobody would notice that a container has died. Add the unit",
@@ -159,7 +159,7 @@ TOPICS: Final = (
         "any guest runs, disable libvirt-guests.service and the guest's autostart.",
         steps=(
             ("Add the guest. For live migration, root needs ssh between the nodes",
-             "configure primitive vm1 ocf:heartbeat:VirtualDomain params config=/etc/guests/vm1.xml "
+             "resource create vm1 ocf:heartbeat:VirtualDomain config=/etc/guests/vm1.xml "
              "hypervisor=qemu:///system migration_transport=ssh meta allow-migrate=true op start timeout=90s "
              "op stop timeout=180s op migrate_to timeout=300s op migrate_from timeout=60s "
              "op monitor interval=30s timeout=30s"),
@@ -176,9 +176,9 @@ TOPICS: Final = (
         "Persistent=false, or a move repeats the job.",
         steps=(
             ("Add the timer to the group of the service",
-             "configure primitive backup systemd:backup.timer op monitor interval=60s --group apps"),
+             "resource create backup systemd:backup.timer op monitor interval=60s --group apps"),
             ("Or let the cluster link a crontab into /etc/cron.d",
-             "configure primitive jobs ocf:heartbeat:symlink params link=/etc/cron.d/shop target=/etc/shop/crontab "
+             "resource create jobs ocf:heartbeat:symlink link=/etc/cron.d/shop target=/etc/shop/crontab "
              "op monitor interval=60s --group apps"),
             ("For the cluster's own timers, such as deadtime, see", "help cluster reconfigure"),
         ),
@@ -193,7 +193,7 @@ TOPICS: Final = (
             ("Add the disk, an address and the unit as one group",
              f"script run shared-disk id=shop {_DISK} directory=/var/lib/mysql ip=192.0.2.10 unit=mariadb"),
             ("Add a bind mount or another unit with --group, so that it starts only there",
-             "configure primitive mail systemd:postfix --group shop"),
+             "resource create mail systemd:postfix --group shop"),
             ("With LVM, this agent comes first in the group; the manual has all steps",
              "ra info ocf:heartbeat:LVM-activate"),
         ),
@@ -224,9 +224,8 @@ TOPICS: Final = (
         text="A floating address is a resource. It is on one node at a time, and clients use it to reach the service.",
         steps=(
             ("Add an address by itself", "script run virtual-ip id=web-ip ip=192.0.2.10"),
-            ("Or add one to the group of a service",
-             "configure primitive apps-ip ocf:hashell:Address params ip=192.0.2.12 --group apps"),
-            ("Change an address", "resource param web-ip set ip 192.0.2.11"),
+            ("Or add one to the group of a service", "resource create apps-ip Address ip=192.0.2.12 --group apps"),
+            ("Change an address", "resource update web-ip ip=192.0.2.11"),
             ("Change the address of a node itself", "cluster reconfigure --address node2=10.0.0.12"),
         ),
         manual="hashell-addresses",
@@ -242,10 +241,9 @@ TOPICS: Final = (
              "constraint location web avoids node3"),
             ("Run web where apps runs, and start apps first", "constraint colocation add web with apps",
              "constraint order apps then web"),
-            ("The same as a statement, which can be part of a draft", "configure order apps-first Mandatory: apps web"),
             ("See the constraints, the scores, and what depends on what", "constraint", "resource why web",
              "resource tree"),
-            ("Delete a constraint", "constraint delete apps-first"),
+            ("Delete a constraint", "constraint delete order-apps-web-mandatory"),
         ),
         manual="hashell-concepts",
     ),
@@ -257,11 +255,11 @@ TOPICS: Final = (
         "or gte, test with defined or not_defined, and join conditions with `and` or `or`.",
         steps=(
             ("Prefer the nodes that have an attribute", "node attribute node2 set rack b",
-             "configure location in-rack-b web rule 50: rack eq b"),
+             "constraint location web rule score=50 rack eq b"),
             ("Avoid these nodes until a date",
-             "configure location wait web rule -inf: rack eq b and date lt 2040-01-01"),
+             "constraint location web rule score=-INFINITY rack eq b and date lt 2040-01-01"),
             ("Avoid them from 09:00 to 17:00 (hashelld uses UTC)",
-             "configure location by-day web rule -inf: rack eq b and date spec hours=9-16"),
+             "constraint location web rule score=-INFINITY rack eq b and date-spec hours=9-16"),
             ("See what the rules add up to", "resource why web"),
         ),
         manual="hashell-configure",
@@ -273,14 +271,14 @@ TOPICS: Final = (
         text="Fencing (STONITH) powers a lost node off before others take over, so that nothing runs twice. "
         "In the demo, `demo fencing on` adds a device.",
         steps=(
-            ("With IPMI, add a device for each node",
+            ("With IPMI, a recipe adds the device of each node",
              "script run ipmi-fencing node=node2 ip=192.0.2.102 user=ha password=PASSWORD"),
-            ("For a hypervisor or another board (with neither: `help cluster sbd`), see",
+            ("Others need `stonith create` (without a device: `help cluster sbd`). See",
              *(f"help {one.name}" for one in DEVICE_TOPICS.values())),
             ("Test the devices; only a crash test proves their right to switch", "stonith test"),
             ("Switch fencing on", "configure property stonith-enabled=true"),
-            ("Fence a node, and see how that went", "stonith fence node2", "stonith history"),
-            ("Only if no device works, and you know that the node is off", "stonith confirm node2"),
+            ("Fence a node, and see how that went", "node fence node2", "stonith history"),
+            ("Only if no device works, and you know that the node is off", "node fence node2 --confirm"),
         ),
         manual="hashell-fencing",
     ),
@@ -304,11 +302,10 @@ TOPICS: Final = (
         summary="Find out why a resource is down, and bring it back.",
         synonyms="failed troubleshooting problem error debug logs down broken",
         text="By default the cluster restarts a failed resource. After a failed start, or too many failures, it avoids "
-        "that node until the failures are cleared. For the whole journal of a systemd unit, run "
-        "journalctl -u UNIT on the node where it has failed.",
+        "that node until the failures are cleared.",
         steps=(
             ("See all problems", "status full"),
-            ("See why a resource is where it is, and its agent's output or unit's journal", "describe web"),
+            ("See why a resource is where it is, and what it has printed", "describe web", "resource logs web"),
             ("See what happened, and who changed what", "history resource web", "history log"),
             ("When you have fixed the cause, let the cluster try again", "resource cleanup web"),
             ("To collect the logs of all nodes, see", "help report"),
@@ -427,7 +424,7 @@ TOPICS: Final = (
         synonyms="remove-hashell purge decommission",
         text="Remove the package last, on one node at a time. That stops the resources that the cluster still manages.",
         steps=(
-            ("Let a service leave the cluster and keep running", "configure delete web --keep-running"),
+            ("Let a service leave the cluster and keep running", "resource delete web --keep-running"),
             ("Take a node out of the cluster", "cluster remove node3"),
             ("For the programs of `tools install`, see", "help tools remove"),
         ),

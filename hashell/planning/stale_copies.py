@@ -130,7 +130,7 @@ def unchecked(view: ClusterView) -> Iterator[str]:
         elif copies.agent == REDIS and not any(map(copies.data_status, copies.roles)):
             yield f"nothing checks whether the replicas of {copies.clone} replicate; see man hashell-databases"
         elif copies.agent == PAF and copies.params.get("maxlag", "") in ("", "0"):
-            command = f"resource param {copies.name} set maxlag {_ADVISED_LAG_BYTES}"
+            command = f"resource update {copies.name} maxlag={_ADVISED_LAG_BYTES}"
             yield f"nothing checks how far the standbys of {copies.clone} lag; to restart with a limit: {command}"
 
 

@@ -45,7 +45,7 @@ def of_configuration(plan: FenceCheckPlan) -> Iterator[Finding]:
         yield finding(WARNING, one.text, device=one.device, advice=one.advice)
     for name in dict.fromkeys(device.id for device in plan.used.values() if device.agent.type == NULL):
         text = f"{name} is stonith:null, which reports success and fences nothing"
-        yield finding(CRITICAL, text, device=name, advice="replace it with a real device: ra list stonith")
+        yield finding(CRITICAL, text, device=name, advice="replace it with a real device: stonith list")
     for unused in plan.coverage.unclear + plan.coverage.distrusted:
         yield finding(CRITICAL, unused.text, device=unused.devices[0], advice=unused.advice)
     for shared in shared_outlets((node, device) for (node, _), device in plan.used.items()):

@@ -232,14 +232,14 @@ def _await_cluster(session: Session, plan: InitPlan, limit_s: float) -> StatusIs
 
 
 def _next_steps(cluster: str, nodes: list[str], dc: str | None, *, has_sbd: bool) -> str:
-    fencing = ", so that nothing runs twice:\n       hashell ra list stonith"
+    fencing = ", so that nothing runs twice (see: hashell help fencing):\n       hashell stonith create NAME AGENT …"
     if has_sbd:
         fencing = " is set up. A test of it resets a node:\n       hashell cluster crash-test fence NODE"
     return (
         f"\n{cluster} runs on {', '.join(nodes)}{'' if has_sbd else f'; the DC is {dc}'}.\n\nNext:\n"
         f"  1. Fencing{fencing}\n"
         "  2. A floating address, which moves to a healthy node:\n"
-        "       hashell configure primitive vip ocf:hashell:Address params ip=ADDRESS op monitor interval=10s\n"
+        "       hashell resource create vip Address ip=ADDRESS\n"
         "  3. A test:\n"
         "       hashell cluster crash-test kill\n\n"
         "hashell-guide(7) shows all three, up to a web service."

@@ -199,11 +199,8 @@ def _patience(cib: Cib, longest: Timeouts) -> Iterator[Finding]:
     for device in pill_devices(cib):
         for name, span_ms in short_timeouts(cib, device, longest).items():
             text = f"{name} is {format_duration(span_ms)}, too short for {device.id} with msgwait {longest.msgwait}s"
-            setting = f"{name}=" if name == FENCING_TIMEOUT else f"{device.id} set {name} "
-            command = (
-                f"{'configure property' if name == FENCING_TIMEOUT else 'resource param'} {setting}{enough_s(longest)}"
-            )
-            yield _no_fence(f"{text}: fencing may time out", command=command)
+            change = "configure property" if name == FENCING_TIMEOUT else f"stonith update {device.id}"
+            yield _no_fence(f"{text}: fencing may time out", command=f"{change} {name}={enough_s(longest)}")
 
 
 def _count(cib: Cib, machine: Machine, unit: str) -> Iterator[Finding]:

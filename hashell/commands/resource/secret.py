@@ -113,7 +113,7 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
 
 def _set(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
     if referred(value) is not None:
-        raise Usage(f"That names a secret file. To use it: resource param {primitive} set {name} {value}")
+        raise Usage(f"That names a secret file. To use it: resource update {primitive} {name}={value}")
     found = resource_of(cib, primitive)
     present = parameters_of(cib, found).get(name) if isinstance(found, Primitive) else value_of(found.params, name)
     secret = referred(present or "")

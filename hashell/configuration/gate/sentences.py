@@ -57,7 +57,7 @@ def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str
         verb, pronoun = ("is", "it") if len(deleted) == 1 else ("are", "them")
         parts = (one for one in observed(found.before).primitives() if one.id in deleted)
         is_unmanaged = found.before.is_of_hashelld and any(not one.is_managed for one in parts)
-        hint = f" To leave {pronoun} running, use configure delete --keep-running." if is_unmanaged else ""
+        hint = f" To leave {pronoun} running, use resource delete --keep-running." if is_unmanaged else ""
         question = f"{shortened(deleted, NAMED_MAX)} {verb} running.{hint} Stop and delete {pronoun}?"
     lost = " ".join((*dangers, losses(others, "would", groups_of(found)))).strip()
     return f"{lost} {question or 'Do it anyway?'}" if lost else question

@@ -11,7 +11,7 @@ import msgspec
 from hashell.errors import HashellError
 from hashell.grammar import machine
 from hashell.grammar.bind import COMMON, WAIT, names_at, resolve
-from hashell.grammar.daily import daily_words, usual_for
+from hashell.grammar.daily import SYNONYMS, daily_words, usual_for
 from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.lines import CLEAR, expected, last_command
@@ -211,7 +211,7 @@ def _of_parameter(
 
 
 def names_offered(level: str, partial: str = "", *, is_below: bool = False) -> list[Candidate]:
-    """The words of `names_at`, in the order of `_rank`, then short forms. Aliases are offered only if no name matches.
+    """The words of `names_at`, in the order of `_rank`, then short forms. Other spellings come only if no name fits.
 
     The names come from the index, because the modules of a whole level take long to load.
     """
@@ -226,15 +226,13 @@ def names_offered(level: str, partial: str = "", *, is_below: bool = False) -> l
                 aliases[name] = (found.level, found.summary) if found else levels[target.level]
     names |= aliases
     ranked = sorted(names, key=lambda name: (name in aliases, _rank(name, names[name][0], level)))
-    first = [name for name in ranked if name not in aliases]
+    first = [name for name in ranked if name not in aliases and f"{names[name][0]} {name}".lstrip() not in SYNONYMS]
     older = [name for name in first if not (name in levels and LEVELS[name].alone)]
     if sum(name.startswith(partial) for name in older) == 1:  # `con` is short for `configure`, and Tab completes that.
         first = older
     begun = sum(name.startswith(partial) for name in first)
     offered = [Candidate(name, names[name][1]) for name in (first if begun else ranked)]
-    if is_below or begun == 1 or (level and begun):  # A short form must not keep Tab from completing a name.
-        return offered
-    return [*offered, *_short_forms(level, partial)]
+    return offered if is_below or begun else [*offered, *_short_forms(level, partial)]
 
 
 def _short_forms(level: str, partial: str) -> Iterator[Candidate]:

@@ -22,7 +22,7 @@ def unfinished(facts: Facts) -> Iterator[Finding]:
     for one in filter(is_rebuild_ban, facts.cib.constraints):
         clone, node = one.resource or "", one.node or ""
         text = f"{clone} stays stopped on {node} until its rebuild has ended"
-        command, advice = f"resource rebuild {clone} {node}", f"to abort: configure delete {one.id}"
+        command, advice = f"resource rebuild {clone} {node}", f"to abort: constraint delete {one.id}"
         yield Finding(WARNING, "procedure", "ONGOING", text, clone, node, command=command, advice=advice)
 
 

@@ -81,7 +81,7 @@ RESOURCE: Final = Known(
     usual="",
     harmless=VERBOSE | {"type": "a resource is found by its id", "fancy": "the text has only one form"},
     not_offered={
-        "--delete -D": "use hashell configure delete",
+        "--delete -D": "use hashell resource delete",
         "--digests": "hashell configure preview shows whether a change restarts a resource",
         "--set-name -s --nvpair -i": "use hashell configure edit to change one of several sets",
     },
