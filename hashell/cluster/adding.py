@@ -140,7 +140,7 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
             )
         raise Refused(
             "cluster add --remote is for hashelld. Pacemaker reaches a remote node through a resource: "
-            f"configure primitive {members[0].name} ocf:pacemaker:remote params server={members[0].addresses[0]}"
+            f"resource create {members[0].name} ocf:pacemaker:remote server={members[0].addresses[0]}"
         )
     status, cib = session.status(), session.applied().cib
     known = config_files.addresses_in(machines_of(session).toml())

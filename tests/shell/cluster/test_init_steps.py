@@ -37,8 +37,8 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
     said = carry_out(shell.session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert load(str(tmp_path / "hashelld.toml"), "node1").cluster_name == "web"
-    assert "ra list stonith" in said.text
-    assert "params ip=" in said.text
+    assert "stonith create" in said.text
+    assert "resource create vip Address ip=" in said.text
     assert "crash-test" in said.text
     assert " node2: added node1 to /etc/hosts\n" in capsys.readouterr().out
     lines = [" ".join(words) for words in shell.programs.ran]

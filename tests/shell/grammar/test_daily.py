@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import product
+
 import pytest
 
-from hashell.grammar.bind import call_at
+from hashell.generate.bash import bash_completion
+from hashell.grammar.bind import call_at, resolve
 from hashell.grammar.completion.complete import complete
-from hashell.grammar.daily import TASKS, WAYS, daily_words
+from hashell.grammar.daily import FIRST_SCREEN, SYNONYMS, WAYS, daily_words
 from hashell.grammar.helptext import command_help, usage_help
 from hashell.grammar.registry import EVERYWHERE, LEVELS, all_commands, summaries
+from hashell.grammar.words import split
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from tests.shell.grammar.scene import session_of
@@ -17,8 +22,22 @@ from tests.shell.memory import Shell
 
 ROWS = 22
 """Of 24, the prompt and the toolbar take two."""
-DAILY = [path for paths in TASKS[""].values() for path in paths]
 REAL_LEVELS = sorted(LEVELS.keys() - {EVERYWHERE})
+
+
+def first_lines() -> Iterator[str]:
+    """The lines that the first screen shows, with each of the words that `|` parts."""
+    for _task, name, text in FIRST_SCREEN:
+        for line in (name or text).partition(" (")[0].split("; "):
+            yield from map(" ".join, product(*(word.split("|") for word in line.split())))
+
+
+def path_of(line: str) -> str:
+    target = resolve(line, split(line), "")
+    return target.command.path if target.command else f"{target.level} {LEVELS[target.level].alone}"
+
+
+DAILY = [*map(path_of, first_lines())]
 
 
 def offered(line: str, level: str = "") -> list[str]:
@@ -39,13 +58,30 @@ def test_the_help_of_a_level_fits_one_screen(level, has_colour):
     assert not level or set(summaries(level)) <= set(page.text.replace(",", " ").split())
 
 
-def test_help_has_one_line_for_each_daily_command_by_task():
+def test_the_first_screen_has_the_daily_commands_by_task():
     first, *lines = Shell().run("help").text.splitlines()
     assert "man 7 hashell" in first
-    assert [line[:8].strip() for line in lines if line[0] != " "] == ["Look", "Act", "Change", "Set up", "More"]
-    assert [line[8:].partition("  ")[0] for line in lines[:-1]] == DAILY
+    assert [line[:8].strip() for line in lines if line[0] != " "] == ["Look", "Act", "Add", "Change", "More"]
+    assert {f"resource {verb}" for verb in ("create", "update", "delete", "logs")} <= set(DAILY)
+    assert {"stonith create", "stonith update", "stonith delete", "constraint delete"} <= set(DAILY)
     assert DAILY[0] == "status"
-    assert all(path in " ".join(usage_help().text.split()) for path in DAILY)
+    assert "\n".join(lines[:-1]) in usage_help().text
+
+
+def test_the_examples_of_the_first_screen_work():
+    shell = Shell("primitive db ocf:test:Dummy\nnode node1\nproperty stonith-enabled=false")
+    examples = [line for line in first_lines() if line.startswith(("resource create", "constraint ", "stonith create"))]
+    for line in (line for line in examples if "NAME" not in line):
+        shell.run(f"{line.removesuffix(' …')} --force")
+    assert len(shell.client.cib.constraints) == 3
+    assert shell.client.cib.find("web").members == ("vip", "nginx")
+
+
+@pytest.mark.parametrize("level", ["node", "resource", "constraint", "stonith"])
+def test_the_four_subjects_read_alike(level):
+    tasks = [line.split()[0] for line in Shell().run(f"help {level}").text.splitlines()[2:] if line[:1].isalpha()]
+    assert [task for task in tasks if task != "Act"][:3] == ["Look", "Add", "Change"]
+    assert tasks.count("Aliases") == 1
 
 
 def test_help_all_has_every_command():
@@ -60,12 +96,30 @@ def test_tab_offers_the_daily_commands_first_and_all_others_after_them(level):
     assert daily
     for found in (offered("", level), offered(f"{level} ")):
         assert found[: len(daily)] == daily
-        assert set(summaries(level)) <= set(found)
+        assert {f"{level} {name}".lstrip() for name in summaries(level) if name not in found} <= SYNONYMS
+
+
+@pytest.mark.parametrize("path", sorted(SYNONYMS))
+def test_tab_offers_a_synonym_only_when_nothing_else_fits(path):
+    level, blank, name = path.rpartition(" ")
+    assert name not in offered(level + blank)
+    assert name not in offered("", level)
+    assert name in offered(path[:-1])
+    table = next(line for line in bash_completion().splitlines() if (f'["{level}"]=' if level else "_top=") in line)
+    assert name not in table.strip("'").split("\\n")
+
+
+@pytest.mark.parametrize(
+    "path", ["resource param", "resource unmanage", "node delete", "node clearstate", "configure ms", "cluster join"]
+)
+def test_the_words_of_crmsh_are_no_synonyms(path):
+    level, name = path.split()
+    assert name in offered(f"{level} ")
 
 
 def test_help_and_tab_agree_on_what_is_daily():
     assert {path.split()[0] for path in DAILY} | {"help"} == set(daily_words(""))
-    assert all(name in daily_words(level) for level, _, name in (path.rpartition(" ") for path in DAILY))
+    assert [path for path in DAILY if path.rpartition(" ")[2] not in daily_words(path.rpartition(" ")[0])] == []
 
 
 def test_the_smallest_menu_has_what_is_needed_most():
@@ -77,7 +131,8 @@ def test_the_smallest_menu_has_what_is_needed_most():
 def test_the_usual_way_leads_and_the_others_name_it(job):
     usual, *others = WAYS[job]
     leader = call_at(f"{usual} --help", "", None).command
-    assert next(path for path in DAILY if path in WAYS[job]) == usual
+    assert leader.name in daily_words(leader.level)
+    assert next((path for path in DAILY if path in WAYS[job]), usual) == usual
     for other in others:
         found = call_at(f"{other} --help", "", None).command
         assert f"is `{usual}`." in command_help(found, 1000).text

@@ -98,7 +98,8 @@ def test_a_short_form_works_in_other_levels_but_is_never_abbreviated():
 
 def test_tab_and_highlighting_know_short_forms():
     assert offered("stan") == offered("stan", "resource") == ["standby"]
-    assert {"standby", "why", "nodes"} < set(offered(""))
+    assert offered("wh") == ["why"]
+    assert {"standby", "why", "nodes"}.isdisjoint(offered(""))
     assert offered("standby ") == offered("node standby ")
     assert offered("why w") == ["web"]
     assert "fence" not in offered("fen")

@@ -30,7 +30,7 @@ location web-home web 50: node1
 property stonith-enabled=false
 """
 NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
-NEED_MACHINES += ("cluster reconfigure", "cluster add", "cluster remove", "configure delete web --keep-running")
+NEED_MACHINES += ("cluster reconfigure", "cluster add", "cluster remove", "resource delete web --keep-running")
 NEED_PACKAGES = ("ra info ocf:heartbeat:",)
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)
@@ -66,7 +66,7 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
         if line.startswith(NEED_MACHINES + NEED_PACKAGES):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.
-            is_forced = line.startswith(("script run", "resource param", "configure primitive"))
+            is_forced = line.startswith(("script run", "resource update", "resource create", "stonith create"))
             is_forced &= "ocf:hashell:Dummy" not in line
             force = " --force" if is_forced else ""
             run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + force)
@@ -85,11 +85,11 @@ def test_the_examples_fit_the_real_agents():
     [
         ("fencing", "script run ipmi-fencing"),
         ("fencing", "help proxmox"),
-        ("Proxmox", "stonith:fence_pve"),
-        ("vCenter", "stonith:fence_vmware_rest"),
-        ("kvm", "stonith:fence_virsh"),
+        ("Proxmox", "stonith create fence-pve fence_pve"),
+        ("vCenter", "fence-vmware fence_vmware_rest"),
+        ("kvm", "fence-kvm fence_virsh"),
         ("kvm", "help guests"),
-        ("libvirt", "stonith:fence_virsh"),
+        ("libvirt", "fence-kvm fence_virsh"),
         ("libvirt", "VirtualDomain"),
         ("live migration", "allow-migrate=true"),
         ("docker", "ocf:heartbeat:docker"),
@@ -108,14 +108,14 @@ def test_the_examples_fit_the_real_agents():
         ("uninstall", "Remove the package"),
         ("remove hashell", "man hashell-install"),
         ("change ip address", "cluster reconfigure"),
-        ("change ip address", "resource param"),
+        ("change ip address", "resource update"),
         ("mysql", "script show galera"),
         ("route", "ocf:heartbeat:Route"),
         ("vlan", "ocf:heartbeat:iface-vlan"),
         ("dhcp", "ocf:heartbeat:dhcpd"),
-        ("redfish", "stonith:fence_redfish"),
+        ("redfish", "fence-node2 fence_redfish"),
         ("STONITH", "help topics fencing"),
-        ("split brain", "stonith fence node2"),
+        ("split brain", "node fence node2"),
         ("rule", "rack eq b"),
         ("rename node", "man hashell-nodes"),
         ("rename a node", "help renaming"),

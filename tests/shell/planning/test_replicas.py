@@ -147,7 +147,7 @@ def test_a_standby_of_paf_that_lags_is_behind() -> None:
 def test_readiness_says_if_paf_does_not_look_at_the_lag(params: str, *, is_told: bool) -> None:
     found = readiness(replace(PAF, agent=f"{PAF.agent} {params}").cluster("990"))
     assert found.is_ready
-    assert any("resource param db set maxlag" in note for note in found.notes) == is_told
+    assert any("resource update db maxlag=" in note for note in found.notes) == is_told
 
 
 @pytest.mark.parametrize("agent", ["ocf:heartbeat:mariadb", "ocf:heartbeat:mysql", "ocf:vendor:store"])
