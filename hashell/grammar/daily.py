@@ -95,7 +95,7 @@ WAYS: Final[dict[str, tuple[str, ...]]] = {
 }
 """Job -> the ways to do it. The first is the usual one, which help, hints and the manual teach."""
 SYNONYMS: Final = {"pcs", "node fence-history", "stonith cleanup", "stonith disable", "stonith enable"}
-"""Commands that repeat others, and that crmsh does not have. Like aliases, Tab offers them only if nothing else fits."""
+"""Commands that repeat others, and are not of crmsh. Like aliases, Tab offers them only if nothing else fits."""
 _ENDED_BY: Final = {
     "maintenance on": "maintenance off",
     "resource unmanage": "resource manage",

@@ -46,10 +46,7 @@ _OF_DEVICE: Final = (
 )
 _DISK: Final = "device=/dev/disk/by-id/wwn-0x6001"
 _RACE: Final = "The delay lets node1 win if two nodes fence each other"
-_TEST: Final = (
-    "Test it. Only `cluster crash-test fence node2`, a real reboot, proves the right to switch",
-    "stonith test",
-)
+_TEST: Final = ("Test it. Only `cluster crash-test fence node2`, a reboot, proves the right to switch", "stonith test")
 
 # fmt: off
 DEVICE_TOPICS: Final = {
@@ -93,9 +90,8 @@ DEVICE_TOPICS: Final = {
         package="fence-agents-virsh",
         steps=(
             (f"Add a device for each hypervisor, with the names of its guests. {_RACE}",
-             "stonith create fence-kvm fence_virsh ip=kvm.example.com username=root "
-             'identity_file=/root/.ssh/fence ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" '
-             f"{_OF_DEVICE}"),
+             "stonith create fence-kvm fence_virsh ip=kvm.example.com username=root identity_file=/root/.ssh/fence "
+             f'ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" {_OF_DEVICE}'),
             _TEST,
             ("To run guests as resources instead, with VirtualDomain, see", "help guests"),
         ),
@@ -127,8 +123,7 @@ TOPICS: Final = (
         steps=(
             ("See the recipes, and what one of them needs", "script list", "script show service"),
             ("Add a systemd unit with its own address", "script run service id=shop unit=nginx ip=192.0.2.10"),
-            ("Or read about an agent, and add a resource with it", "ra info ocf:hashell:Dummy",
-             "resource create test ocf:hashell:Dummy"),
+            ("Or use an agent directly", "ra info ocf:hashell:Dummy", "resource create test ocf:hashell:Dummy"),
             ("Look at it, and delete it", "describe test", "resource delete test"),
             ("For other kinds of services, see", "help disks", "help containers", "help guests", "help cron",
              "help servers"),
@@ -159,10 +154,9 @@ TOPICS: Final = (
         "any guest runs, disable libvirt-guests.service and the guest's autostart.",
         steps=(
             ("Add the guest. For live migration, root needs ssh between the nodes",
-             "resource create vm1 ocf:heartbeat:VirtualDomain config=/etc/guests/vm1.xml "
-             "hypervisor=qemu:///system migration_transport=ssh meta allow-migrate=true op start timeout=90s "
-             "op stop timeout=180s op migrate_to timeout=300s op migrate_from timeout=60s "
-             "op monitor interval=30s timeout=30s"),
+             "resource create vm1 ocf:heartbeat:VirtualDomain config=/etc/guests/vm1.xml hypervisor=qemu:///system "
+             "migration_transport=ssh meta allow-migrate=true op start timeout=90s op stop timeout=180s "
+             "op migrate_to timeout=300s op migrate_from timeout=60s op monitor interval=30s timeout=30s"),
             ("Migrate it", "resource move vm1 node2"),
             ("To fence nodes that are guests themselves, see", "help libvirt", "help proxmox", "help vmware"),
         ),
@@ -175,11 +169,9 @@ TOPICS: Final = (
         text="Write the job as a systemd timer and service on every node. Keep "
         "Persistent=false, or a move repeats the job.",
         steps=(
-            ("Add the timer to the group of the service",
-             "resource create backup systemd:backup.timer op monitor interval=60s --group apps"),
+            ("Add the timer to the group of the service", "resource create backup systemd:backup.timer --group apps"),
             ("Or let the cluster link a crontab into /etc/cron.d",
-             "resource create jobs ocf:heartbeat:symlink link=/etc/cron.d/shop target=/etc/shop/crontab "
-             "op monitor interval=60s --group apps"),
+             "resource create jobs ocf:heartbeat:symlink link=/etc/cron.d/shop target=/etc/shop/crontab --group apps"),
             ("For the cluster's own timers, such as deadtime, see", "help cluster reconfigure"),
         ),
         manual="hashell-services",

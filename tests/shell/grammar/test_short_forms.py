@@ -25,7 +25,7 @@ from tests.shell.memory import WEB, Shell
 CHANGING = {
     *("attribute", "online", "ready", "standby", "status-attr", "backup", "quorum"),
     *("ban", "cleanup", "clear", "demote", "failcount", "manage", "meta", "move", "param", "promote", "secret"),
-    *("trace", "unmanage", "untrace"),
+    *("create", "trace", "unmanage", "untrace"),
 }
 """The short forms that change something. Before you add one: does it fence, delete an object, or stop a daemon?"""
 PLACES = [level for level in LEVELS if level != EVERYWHERE]
