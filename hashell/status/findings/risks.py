@@ -110,7 +110,7 @@ def _fencing(facts: Facts) -> Iterator[tuple[str, str]]:
     if not properties(facts.cib).has_fencing and not status.quorum.unsafe:
         yield (
             "fencing is disabled: a disconnected node may still run resources that are started elsewhere",
-            "add a device: stonith create; then: configure property stonith-enabled=true",
+            "add a device: stonith create NAME AGENT; then: configure property stonith-enabled=true",
         )
     if watchdog is not None and watchdog.mode == _PROCESSES_ONLY and counts_on_watchdogs(status):
         yield (
