@@ -320,7 +320,7 @@ class Coverage:
             why = "each of its fencing levels has a device that is missing, stopped, or for other nodes"
             return why, "correct fencing_topology, or the devices in it"
         if not devices:
-            return "there is no fencing device", "configure a stonith: primitive"
+            return "there is no fencing device", "add one with stonith create NAME AGENT"
         if not mine:
             return "it is in no host list", self._how_to_list(target)
         started = [one.id for one in mine if not one.is_stopped and not stopped_by(cib, one.id)]

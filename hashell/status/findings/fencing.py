@@ -97,7 +97,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
     for name in fencing_devices(cib):
         if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
             text = f"{name} is stonith:null, which reports success and fences nothing"
-            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it with a real device: ra list stonith")
+            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it with a real device: stonith list")
     from hashelld.takeover.coverage import RUNS_ON, Coverage
 
     coverage = Coverage(cib, facts.status)

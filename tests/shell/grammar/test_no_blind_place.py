@@ -12,6 +12,7 @@ from hashell.grammar.bind import COMMON
 from hashell.grammar.completion.complete import Choice, as_typed, choice_at
 from hashell.grammar.completion.statements import STATEMENTS
 from hashell.grammar.completion.states import LIKELY_NODES, LIKELY_RESOURCES
+from hashell.grammar.daily import SYNONYMS
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import Command, Parameter, all_commands, commands_of
 from hashell.grammar.words import split
@@ -82,7 +83,8 @@ def test_the_arguments_with_only_a_hint_exist():
 
 @pytest.mark.parametrize("command", list(all_commands()), ids=lambda command: command.path)
 def test_every_command_is_offered_with_all_its_options(command):
-    assert command.name in texts(command.path.removesuffix(command.name))
+    begun = command.path[:-1] if command.path in SYNONYMS else command.path.removesuffix(command.name)
+    assert command.name in texts(begun)
     if not any(one.kind.is_raw for one in command.positionals):
         assert set(texts(f"{command.path} --")) == {*COMMON, *(f"--{one.name}" for one in command.options)}
     for option in (one for one in command.options if not one.kind.is_flag):
