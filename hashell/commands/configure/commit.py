@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.commands.resource.show import resource_scores
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.checks import Origin, check_all, check_change
 from hashell.configuration.masking import shown_pair
@@ -53,7 +52,9 @@ def configure_preview(session: Session, scores: Scores | None = None) -> Outcome
     Nothing is changed.
     """
     if scores:
-        return resource_scores(session)
+        from hashell.planning.scores import score_table
+
+        return score_table(session)
     from hashell.configuration.gate.dry_run import preview_draft
 
     return preview_draft(session)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Annotated
 
 from hashell.configuration.objects import resource_of
@@ -18,12 +17,7 @@ from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
 from hashell.views.incident_text import span_text
 from hashelld.cib.resources import members_of
-from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
-from hashelld.model.resource import (
-    Template,
-)
-from hashelld.model.score import format_score
 from hashelld.model.wording import listed, stated
 
 
@@ -142,14 +136,6 @@ def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
 
     `resource why` explains how a score is made up.
     """
-    from hashell.planning.explain import explain
+    from hashell.planning.scores import score_table
 
-    view = session.view()
-    names = resources or tuple(r.id for r in session.cib().resources if not isinstance(r, Template))
-    rows = [
-        (name, score.node, format_score(score.total), "chosen" if score.node in found.planned_on else "")
-        for name in names
-        for found in (bounded(partial(explain, view, name)),)
-        for score in found.scores
-    ]
-    return Table(columns=("resource", "node", "score", "placed"), rows=tuple(rows))
+    return score_table(session, resources)
