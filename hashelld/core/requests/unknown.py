@@ -9,7 +9,7 @@ import msgspec
 
 from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.summary import Summary
+from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.unknown import Unknown
@@ -73,11 +73,13 @@ def unknown_of(machines: Machines, nodes: tuple[NodeView, ...], summary: Summary
 
 
 def _told_unknown(machines: Machines, nodes: tuple[NodeView, ...], summary: Summary) -> Iterator[Unknown]:
-    """Nodes that are lost, or have not joined yet. The DC knows the past of a lost node if it was DC then."""
+    """Nodes that are lost, not joined or not probed yet. The DC knows the past of a lost node if it was DC then."""
     state = machines.state
+    is_settled = summary.phase == Phase.IDLE.value and not summary.blocked
+    may_probe = bool(state.log.cib.resources) and not is_settled
     for view in nodes:
         since_ms = _silent_ms(machines, view.node) + state.wall_offset_ms
-        is_fresh = view.online and not view.status.operations
+        is_fresh = view.online and not view.status.operations and may_probe
         if view.node == state.node or (view.online and not is_fresh):
             continue
         if view.unclean and view.status.operations:
