@@ -60,6 +60,11 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The command that adds the monitor; empty if it is watched, not managed, to be stopped, or declines a monitor."""
 
     @property
+    def is_device(self) -> bool:
+        """Is it a fencing device?"""
+        return self.agent.startswith("stonith:")
+
+    @property
     def is_given_up(self) -> bool:
         """Has a failure blocked it? Of a clone, other instances may be well."""
         return self.is_blocked and bool(self.failures) and not self.clone

@@ -1,7 +1,7 @@
 """Fold the status so that it fits a screen. `status` and `mon` both do it with these functions, which are pure.
 
-What is well folds first: each service to a row, then the nodes to a row, then the services to a count. Then the lesser
-findings and the rows of what is not well follow. The first fault, with its cause and its command, is folded last.
+What is well folds first: the fencing devices to a count, each service to a row, the nodes to a row, and then the
+services to a count. The lesser findings and the rows of what is not well follow. The first fault is folded last.
 """
 
 from __future__ import annotations
@@ -46,6 +46,7 @@ class _Health(IntEnum):
     TROUBLED = 1
     STOPPED_ON_REQUEST = 2
     WELL = 3
+    WELL_DEVICE = 4
 
 
 class _Part(msgspec.Struct, eq=False):
@@ -215,6 +216,10 @@ class _Lists:
         return self._frame + rows
 
     def fold(self, room: int) -> None:
+        devices = [one for one in self._services if one.health is _Health.WELL_DEVICE and not one.is_selected]
+        is_gain = self._rows() > room and len(devices) > 1
+        for one in devices:
+            one.is_counted = is_gain
         for parts in (self._services, self._nodes):
             if self._rows() > room:
                 for one in parts:
@@ -225,7 +230,10 @@ class _Lists:
                 one.is_open = False
                 excess -= one.rows - 1
         if (excess := self._rows() - room) > 0:
-            for one in self._least_needed_first(self._services)[: excess + 1]:  # The count takes a row.
+            shown = [one for one in self._services if not one.is_counted]
+            if len(shown) == len(self._services):
+                excess += 1  # The count takes a row.
+            for one in self._least_needed_first(shown)[:excess]:
                 one.is_counted = True
 
     def result(self) -> Folded:
@@ -240,7 +248,8 @@ class _Lists:
         return Folded(replace(self._report, nodes=nodes, instances=brief), rest)
 
     def _rows(self) -> int:
-        return self._frame + sum(one.rows if one.is_open else 1 for one in self._parts)
+        rows = sum(one.rows if one.is_open else 1 for one in self._parts if not one.is_counted)
+        return self._frame + rows + any(one.is_counted for one in self._services)
 
     def _least_needed_first(self, parts: Sequence[_Part]) -> list[_Part]:
         middle = next((at for at, one in enumerate(parts) if one.is_selected), 0)
@@ -267,6 +276,8 @@ def _service_parts(report: StatusReport, selected: str) -> Iterator[_Part]:
         health = min(map(_health_of, instances))
         if not names.isdisjoint(critical):
             health = _Health.BROKEN if any(one.failures for one in instances) else min(health, _Health.TROUBLED)
+        if all(one.is_device for one in instances):
+            health = _Health.WELL_DEVICE if health is _Health.WELL else min(health, _Health.TROUBLED)
         rows = len(instances) + bool(instances[0].group)
         yield _Part(health, rows, instances, is_selected=selected in names)
 
@@ -335,12 +346,20 @@ def _few(nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
     return names if len(names) <= _NAMED_MAX else (NodeId(counted(len(names), "node")),)
 
 
-def _count(services: Sequence[_Part], *, is_all: bool) -> str:
-    """`12 more services: 2 Stopped, 10 Started`, the worst first."""
+def _count(parts: Sequence[_Part], *, is_all: bool) -> str:
+    """`12 more services: 2 stopped, 10 running; 3 fencing devices`."""
+    devices = [one for one in parts if one.health is _Health.WELL_DEVICE]
+    services = [one for one in parts if one.health is not _Health.WELL_DEVICE]
     if not services:
-        return ""
-    states = Counter(_state_of(one) for one in sorted(services, key=lambda one: one.health))
-    number = counted(len(services), "service" if is_all else "more service")
+        return _by_state(devices, "fencing device") if devices else ""
+    text = _by_state(services, "service" if is_all else "more service")
+    return f"{text}; {counted(len(devices), 'fencing device')}" if devices else text
+
+
+def _by_state(parts: Sequence[_Part], noun: str) -> str:
+    """The worst come first."""
+    states = Counter(_state_of(one) for one in sorted(parts, key=lambda one: one.health))
+    number = counted(len(parts), noun)
     if len(states) == 1:
         return f"{number}, all {next(iter(states))}"
     return f"{number}: {', '.join(f'{count} {state}' for state, count in states.items())}"

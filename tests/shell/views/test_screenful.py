@@ -290,3 +290,36 @@ def test_the_counts_of_nodes_and_services_stay(columns, rows):
     shown = words(screen(replace(report, instances=(*others, *changed)), columns, rows))
     assert " online" in shown
     assert " services: " in shown
+
+
+def with_devices(report: StatusReport, **last: object) -> StatusReport:
+    """Three fencing devices, which come first in the configuration."""
+    device = Instance(resource="", agent="stonith:fence_ipmilan", role="Started", nodes=("node1",))
+    devices = [replace(device, resource=f"power{at}") for at in range(3)]
+    return replace(report, instances=(*devices[:2], replace(devices[2], **last), *report.instances))
+
+
+def test_healthy_fencing_devices_fold_before_any_service() -> None:
+    text = screen(with_devices(cluster(9)), rows=17)
+    assert all(f"shop{at}" in text for at in range(9))
+    assert text.endswith("3 fencing devices, all running")
+    assert "app3" in screen(with_devices(cluster(4)), rows=21)
+    assert "power0" in screen(with_devices(cluster(2)))
+    assert screen(with_devices(cluster(30))).endswith("more services, all running; 3 fencing devices")
+
+
+@pytest.mark.parametrize(
+    "trouble",
+    [
+        {"role": "Stopped", "nodes": (), "is_to_stop": True},
+        {"role": "Stopped", "nodes": (), "failures": ("start failed",)},
+        {"fail_counts": (("node1", 1),)},
+    ],
+)
+def test_a_failed_or_disabled_fencing_device_keeps_its_row(trouble: dict[str, object]) -> None:
+    report = cluster(30)
+    stopped = (replace(one, role="Stopped", nodes=(), is_to_stop=True) for one in report.instances)
+    report = with_devices(replace(report, instances=()), **trouble)
+    text = screen(replace(report, instances=(*stopped, *report.instances)))
+    assert "power2" in text
+    assert text.endswith("; 2 fencing devices")
