@@ -46,4 +46,6 @@ def _without_detour(one: Finding) -> Finding:
 
 
 def _is_trouble(one: Finding) -> bool:
+    if one.kind == "away":
+        return bool(one.brief.words)  # Its last start at home failed.
     return one.kind in _FAILURES or (one.kind in _OUTAGES and one.state is CRITICAL)

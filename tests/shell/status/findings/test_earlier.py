@@ -15,8 +15,11 @@ from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.views.findings import render_findings
+from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashell.views.times import local_time
+from hashell.web import actions
+from hashell.web.pages.routes import page
 from hashelld.agents.shims import LOG_PREFIX
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DONE, FAILURE, FENCED, FENCING, LOST, MOVED, OUTAGE, RESTARTED, Incident
@@ -28,6 +31,7 @@ from tests.shell.status.findings.situations import DUMMY, Scene
 from tests.sim.checks.witness import runs_on
 from tests.sim.options.trial import WATCHDOG
 from tests.sim.scenarios.steps import leave, other, settled, status_of
+from tests.web.pages.scene import ADMIN
 
 
 gate = pytest.mark.gate
@@ -375,6 +379,24 @@ def test_a_node_on_which_the_last_start_failed_is_not_called_ready() -> None:
     with pytest.raises(Refused):
         run_line(session, "failback alpha")
     assert questions == [f"The last start of alpha on {home} failed. Move alpha back now?"]
+
+
+@gate
+def test_why_and_the_pages_tell_the_failed_start_at_home_until_a_cleanup() -> None:
+    scene, home = failed_at_home()
+
+    def texts() -> list[str]:
+        pages = (page(scene.session, at, {}, ADMIN) for at in ("/", "/resource/alpha", "/resource/alpha/why"))
+        return [
+            " ".join(render(scene.ask("resource why alpha"), Theme(width=200))),
+            " ".join(actions.foretell(scene.session.client, ["failback alpha"]).warnings),
+            *("".join(one.pieces.values()) for one in pages),
+        ]
+
+    doubt = re.compile(f"the last start of alpha on {home} failed.*{TYPO}", re.IGNORECASE)
+    assert [bool(doubt.search(text)) for text in texts()] == [True] * 5
+    scene.run("resource cleanup alpha")
+    assert not any(map(doubt.search, texts()))
 
 
 @gate
