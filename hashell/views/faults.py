@@ -16,7 +16,7 @@ from hashelld.model.wording import listed, shortened
 
 
 _NAMED_MAX: Final = 4
-_OF_NODES: Final = ("missing", "secret", "blocked")
+_OF_NODES: Final = ("missing", "secret", "blocked", "device")
 """The kinds whose texts name one node, although others may have the same fault."""
 _STATES: Final = {"DOWN": " is down", "BLOCKED": " is blocked"}
 _EFFECTS: Final = {
@@ -26,6 +26,7 @@ _EFFECTS: Final = {
     "starting": "Waiting",
     "failure": "Failed",
     "unprotected": "Unprotected",
+    "maintenance": "Not managed",
 }
 """By the kind of a folded finding: what its services are. A service is named once, with the first that applies."""
 
@@ -74,10 +75,13 @@ def faults_in(findings: Iterable[Finding]) -> list[Fault]:
     together: dict[int, list[Finding]] = {}
     for at, one in enumerate(found):
         together.setdefault(_root(found, leads, at), []).append(one)
-    return [
-        Fault(replace(found[root], state=ones[0].state), tuple(one for one in ones if one is not found[root]))
-        for root, ones in together.items()
-    ]
+    return [_fault(found[root], ones) for root, ones in together.items()]
+
+
+def _fault(lead: Finding, ones: Sequence[Finding]) -> Fault:
+    if lead.kind == "away" and lead.fault and len(ones) == 1:
+        return Fault(replace(lead, summary=None))  # It would speak of services that were not asked for.
+    return Fault(replace(lead, state=ones[0].state), tuple(one for one in ones if one is not lead))
 
 
 def _root(found: Sequence[Finding], leads: dict[str, int], at: int) -> int:

@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from hashell.outcomes import NOTE, Finding, Summary
 from hashell.status.findings.facts import Facts, once_for_a_state, some
-from hashelld.model.wording import by_count, listed
+from hashelld.model.wording import by_count
 
 
 if TYPE_CHECKING:
     from hashell.planning.failback.away import Away
 
 SHOWN_APART_MAX: Final = 3
-"""If more services than this have the same home, they are one finding."""
+"""If more services than this have the same home, they are one finding also for programs."""
 TRIED_MAX: Final = 60
 """The status tries failbacks out for no more resources than these, counted once for each failback."""
 
@@ -40,16 +42,41 @@ def away(facts: Facts) -> Iterator[Finding]:
             first = found[primary]
             seen.add(primary)
         together.setdefault((first.resource, one.node, one.home), []).append(one)
+    told: list[tuple[list[Away], Finding]] = []
     for home in dict.fromkeys(one.home for one in ready):
         parties = {key: ones for key, ones in together.items() if key[2] == home}
         has_failed = any(one.failed_start for ones in parties.values() for one in ones)
         if len(parties) > SHOWN_APART_MAX and not has_failed:
-            told = [([one for one in ready if one.home == home], "", f"failback --node {home}")]
+            parts = [([one for one in ready if one.home == home], "", f"failback --node {home}")]
         else:
-            told = [(ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items()]
-        for ones, name, command in told:
+            parts = [(ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items()]
+        for ones, name, command in parts:
             is_free = len(ones) == len(ready) or _able(facts, ones, tries=len(together)) == ones
-            yield _finding(facts, ones, name, command if is_free else "failback")  # Others have to make room for it.
+            told.append((ones, _finding(facts, ones, name, command if is_free else "failback")))  # Others make room.
+    plain = [ones for ones, finding in told if finding.summary is None]
+    joint = _joint([one for ones in plain for one in ones], ready) if len(plain) > 1 else None
+    for _ones, finding in told:
+        yield replace(finding, fault="away", summary=joint) if joint and finding.summary is None else finding
+
+
+def _joint(ones: list[Away], ready: list[Away]) -> Summary:
+    """One row for these. Its command leaves out the others, whose last start at home failed."""
+    homes = {one.home for one in ones}
+    command = f"failback --node {ones[0].home}" if len(homes) == 1 else "failback"
+    if len(ones) < len(ready):
+        command = f"failback {' '.join(dict.fromkeys(one.resource for one in ones))}"
+    return Summary(_ready_text(ones), command=command)
+
+
+def _whereabouts(ones: list[Away]) -> str:
+    nodes = some(sorted({one.node for one in ones}))
+    return f"{some(one.subject for one in ones)} {by_count(len(ones), 'is', 'are')} on {nodes}"
+
+
+def _ready_text(ones: list[Away]) -> str:
+    homes = sorted({one.home for one in ones})
+    ready = f"home {homes[0]} is ready" if len(homes) == 1 else f"homes {some(homes)} are ready"
+    return f"{_whereabouts(ones)}, and {by_count(len(ones), 'its', 'their')} {ready}"
 
 
 def _able(facts: Facts, ready: list[Away], tries: int = 1) -> list[Away]:
@@ -62,16 +89,14 @@ def _able(facts: Facts, ready: list[Away], tries: int = 1) -> list[Away]:
 
 
 def _finding(facts: Facts, ones: list[Away], name: str, command: str) -> Finding:
-    home, nodes = ones[0].home, listed(dict.fromkeys(one.node for one in ones))
-    subjects = some(one.subject for one in sorted(ones, key=lambda one: one.resource != name))
-    verb, its = by_count(len(ones), "is", "are"), by_count(len(ones), "its", "their")
     resources = facts.within(one.resource for one in ones)
-    text, summary = f"{subjects} {verb} on {nodes}, and {its} home {home} is ready", None
+    ones = sorted(ones, key=lambda one: one.resource != name)
+    text, summary = _ready_text(ones), None
     if failed := next((one for one in ones if one.failed_start), None):
-        text = f"{subjects} {verb} on {nodes}, not at home: {failed.failed_start}"
+        text = f"{_whereabouts(ones)}, not at home: {failed.failed_start}"
         summary = Summary(text, (failed.failed_start_cause,), "after the repair", command)
         text += f": {failed.failed_start_cause}"
-    return Finding(NOTE, "away", "AWAY", text, name, home, resources, command=command, summary=summary)
+    return Finding(NOTE, "away", "AWAY", text, name, ones[0].home, resources, command=command, summary=summary)
 
 
 def unfinished(facts: Facts) -> Iterator[Finding]:

@@ -28,6 +28,7 @@ TRACED_MAX: Final = 100
 """Constraints are followed for so many findings. Each time takes as long as reading them all."""
 _OF_FAILURES: Final = frozenset({"failure", "looping", "limit"})
 _OF_ABSENCE: Final = frozenset({"node", "unclean"})
+_STANDBY: Final = "standby of all nodes"
 
 
 def with_causes(facts: Facts, found: Sequence[Finding]) -> tuple[Finding, ...]:
@@ -54,6 +55,11 @@ def _is_unpromoted(facts: Facts, one: Finding) -> bool:
     return one.label == "DOWN" and any(part.nodes for part in facts.primitives.get(one.resource, ()))
 
 
+def _is_all_in_standby(facts: Facts) -> bool:
+    states = [state for node, state in facts.states.items() if node != facts.status.quorum.arbiter]
+    return len(states) > 1 and set(states) == {"standby"}
+
+
 class _Faults:
     """Gives a fault and a summary to the findings under which others can fold."""
 
@@ -74,6 +80,10 @@ class _Faults:
             return one
         if one.kind in _OF_ABSENCE:
             return replace(one, fault=absence_of(one.node), summary=absences.of_node(facts, one))
+        if one.kind == "standby" and _is_all_in_standby(facts):
+            return replace(
+                one, fault=_STANDBY, summary=Summary("all nodes are in standby", command="node online --all")
+            )
         if one.kind in ("standby", "maintenance") and one.node:
             return replace(one, fault=rest_of(one.node))
         if one.kind == "quorum" and one.state is CRITICAL and not facts.status.quorum.has_quorum:
@@ -84,6 +94,8 @@ class _Faults:
             return self._of_failure(one, culprit)
         if one.kind == "stopped":
             return self._of_stopped(one)
+        if one.kind == "blocked" and not one.node and (why := facts.prospects.why_stopped(one.resource)):
+            return replace(one, fault=f"blocked because {why}")
         if one.kind in ("unknown", "double") and one.state is CRITICAL:
             return replace(one, fault=f"{one.kind} {one.resource}")
         return one
@@ -120,12 +132,15 @@ class _Faults:
         return with_steps(self._facts, one, steps, culprit) if steps else one
 
     def _of_stopped(self, one: Finding) -> Finding:
-        """Services that the same commands would help are one fault."""
-        steps = self._steps.get(one.resource) if one.label == "DOWN" else None
+        """Services that the same commands would help are one fault. So are those that the same thing holds back."""
+        facts, name = self._facts, one.resource
+        steps = self._steps.get(name) if one.label == "DOWN" else None
         if not steps:
-            return replace(one, fault=f"stopped {one.resource}")
+            is_own = name in self._failing or _is_unpromoted(facts, one)
+            why = "" if is_own else facts.blocked.get(name) or facts.prospects.why_stopped(name)
+            return replace(one, fault=f"stopped because {why}" if why else f"stopped {name}")
         fault = f"stopped until {', '.join(step.command for step in steps)}"
-        return replace(with_steps(self._facts, one, steps, None), fault=fault)
+        return replace(with_steps(facts, one, steps, None), fault=fault)
 
 
 class _Causes:
@@ -192,7 +207,7 @@ class _Causes:
     def _of_stopped(self, one: Finding) -> Iterator[str]:
         """It has not failed itself. A clone without a copy to promote needs a decision, and so follows from nothing."""
         facts, is_unpromoted = self._facts, _is_unpromoted(self._facts, one)
-        yield QUORUM
+        yield from (QUORUM, _STANDBY)
         is_planned = facts.prospects.planned(one.resource, is_promoted=is_unpromoted)
         if is_unpromoted and not is_planned:
             return

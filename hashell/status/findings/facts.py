@@ -141,9 +141,12 @@ class Facts:
 
     @cached_property
     def services(self) -> dict[str, list[Instance]]:
-        """The primitives of each outermost group or clone; a primitive outside of them is a service by itself."""
+        """The primitives of each outermost group or clone; a primitive outside of them is a service by itself.
+
+        Fencing devices come last, so that a fault of many begins with a service.
+        """
         found: dict[str, list[Instance]] = {}
-        for one in self.instances:
+        for one in sorted(self.instances, key=lambda one: one.is_device and not one.group):
             found.setdefault(one.group or one.resource, []).append(one)
         return found
 

@@ -105,9 +105,8 @@ def devices(facts: Facts) -> Iterator[Finding]:
     for cover in (one for one in coverage.unfenceable() if not (one.is_unread and told) and not one.is_distrusted):
         text = f"{cover.text}. If it is lost, its resources do not start elsewhere; {cover.advice}"
         there = tuple(one.resource for one in facts.instances if cover.node in one.nodes)
-        yield Finding(
-            WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice="see: help node power"
-        )
+        advice, fault = "see: help node power", f"unfenceable: {cover.why}; {cover.advice}"
+        yield Finding(WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice=advice, fault=fault)
     for shared in coverage.shared:
         there = tuple(one.resource for one in facts.instances if not set(shared.nodes).isdisjoint(one.nodes))
         text = f"{shared.text}; {RUNS_ON}"

@@ -20,6 +20,7 @@ from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.failing import Failing
 from hashell.views.times import local_time, without_today
 from hashelld.cib.edit import Put, apply
+from hashelld.cib.properties import STOP_ALL, properties
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import outermost_of, with_members
 from hashelld.cib.restarts import restarting, target_role_of
@@ -106,7 +107,7 @@ def _is_stuck(facts: Facts, name: str, failing: Mapping[str, Failing]) -> bool:
 def _maybe_hindered(facts: Facts, found: Sequence[Finding], names: list[str]) -> list[str]:
     """Those that something concerns which a command could end. Without any, the status needs no plan."""
     advising = [one for one in found if one.label in _ADVISING]
-    if any(not one.resource for one in advising):  # It is about a node, or the whole cluster.
+    if properties(facts.cib).stops_everything or any(not one.resource for one in advising):  # That concerns them all.
         return names
     concerned = set(with_dependents(facts.cib, [one.resource for one in facts.instances if one.is_to_stop]))
     if advising:
@@ -117,6 +118,8 @@ def _maybe_hindered(facts: Facts, found: Sequence[Finding], names: list[str]) ->
 
 
 def _may_end(facts: Facts, found: Sequence[Finding], obstacle: Obstacle) -> bool:
+    if obstacle.object == STOP_ALL:
+        return True
     if obstacle.kind in ("stopped", "demoted"):
         return facts.cib.find(obstacle.object) is not None and not restarting(facts.cib, obstacle.object)
     if obstacle.kind in _PAUSES:

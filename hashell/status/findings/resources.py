@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
+from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding, Summary
 from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, service_of
@@ -94,7 +94,7 @@ def _most(facts: Facts, one: Instance) -> int:
     """On how many nodes a primitive may have its role. A fencing device that runs twice does no harm."""
     if one.role == "Promoted" and one.is_promotable:
         return promoted_max_of(facts.cib, one.group)
-    is_free = one.clone or one.container == "bundle" or one.is_removed or one.agent.startswith("stonith:")
+    is_free = one.clone or one.container == "bundle" or one.is_removed or one.is_device
     return len(one.nodes) if is_free else 1
 
 
@@ -240,7 +240,7 @@ def unfinished_restarts(facts: Facts) -> Iterator[Finding]:
 def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:
     """Is it a fencing device that has not failed, while a node is away? In a pair, each has only one node to run on."""
     is_node_away = any(state in ("offline", "standby") for state in facts.states.values())
-    return is_node_away and all(one.agent.startswith("stonith:") and not one.failures for one in missing)
+    return is_node_away and all(one.is_device and not one.failures for one in missing)
 
 
 def idle_bundles(facts: Facts) -> Iterator[Finding]:
@@ -484,7 +484,17 @@ def _unmanaged(facts: Facts) -> Iterator[Finding]:
             command = f"resource cleanup {name}"
         elif kept := next((one for one in (name, *names) if _is_in_maintenance(facts, one)), ""):
             command = f"maintenance off {kept}"
-        yield Finding(WARNING, "maintenance", "PAUSED", text, names[0], resources=names, command=command)
+        found = Finding(WARNING, "maintenance", "PAUSED", text, names[0], resources=names, command=command)
+        yield _with_default(facts, found) if command.startswith("resource manage") else found
+
+
+def _with_default(facts: Facts, found: Finding) -> Finding:
+    """What a default takes out of the cluster's hands is one fault."""
+    from hashell.planning.obstacles.suspects import why_unmanaged
+
+    if (default := why_unmanaged(facts.cib, "")) is None:
+        return found
+    return replace(found, fault=default.text, summary=Summary(f"{found.text}. {default.text}", command=default.command))
 
 
 def _is_in_maintenance(facts: Facts, name: str) -> bool:

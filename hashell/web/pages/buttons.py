@@ -24,6 +24,7 @@ _CONFIGURE: Final = "configure "
 _LABELS: Final = {
     "node standby": "Standby {}",
     "node online": "Online {}",
+    "node online --all": "Online all nodes",
     "node online --failback": "Online {} and fail back",
     "node maintenance": "Maintain {}",
     "node ready": "End maintenance of {}",
@@ -116,6 +117,8 @@ def advice(viewer: Viewer, command: str) -> Html | None:
         return tag("a", "History", href=path("history"))
     if _form_of(command)[0]:
         return button(viewer, command)
+    if words[0] == "failback":
+        return button(viewer, command, "Fail back")
     return joined("Run: ", tag("code", f"hashell {command}"))
 
 

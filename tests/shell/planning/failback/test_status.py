@@ -65,6 +65,18 @@ def test_the_page_has_a_button_that_shows_the_move_first():
     assert actions.foretell(cluster.client, ["failback web"]).refusal == "Nothing to do: web is at home."
 
 
+def test_the_page_has_one_button_for_all_that_is_away():
+    cluster = Cluster(WEB + WEB.replace("web", "mail").replace("node1", "node2"))
+    cluster.visit_standby("node1")
+    cluster.visit_standby("node2")
+    cluster.run("resource move web node3")
+    cluster.run("resource clear web")
+    cluster.session.forget()
+    problems = overview(cluster.session, ADMIN, {}).pieces["problems"]
+    assert (problems.count("AWAY<"), 'value="failback">Fail back<' in problems) == (1, True)
+    assert actions.foretell(cluster.client, ["failback"]).changes is not None
+
+
 def test_the_page_of_a_node_in_standby_offers_to_bring_its_resources_back():
     cluster, line = Cluster(WEB), "node online node1 --failback"
     cluster.run("node standby node1")
