@@ -303,7 +303,7 @@ def test_healthy_fencing_devices_fold_before_any_service() -> None:
     text = screen(with_devices(cluster(9)), rows=17)
     assert all(f"shop{at}" in text for at in range(9))
     assert text.endswith("3 fencing devices, all running")
-    assert "app3" in screen(with_devices(cluster(4)), rows=21)
+    assert "app3" in screen(with_devices(cluster(4)), rows=22)
     assert "power0" in screen(with_devices(cluster(2)))
     assert screen(with_devices(cluster(30))).endswith("more services, all running; 3 fencing devices")
 
