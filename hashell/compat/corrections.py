@@ -2,12 +2,14 @@
 
 A line in another tool's words is translated. If that only reads, it runs; a change is only offered. A misspelled word
 is a guess, so that line is only offered, too: a script must not get the status of another resource.
+An offer binds, has only names that exist, leaves out no option, and is no line of pcs.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import suppress
+from fnmatch import fnmatchcase
 from functools import partial
 from typing import Final
 
@@ -19,13 +21,12 @@ from hashell.compat.pcs.slots import fewest_words
 from hashell.compat.pcs.table import Row, find
 from hashell.errors import HashellError
 from hashell.grammar.bind import COMMON, DRY_RUN, PROGRAMS, Call, call_at, resolve
-from hashell.grammar.elsewhere import namesakes, same_as
+from hashell.grammar.elsewhere import SUBJECTS, namesakes, same_as
 from hashell.grammar.mistake import BadLine, Mistake, render
 from hashell.grammar.registry import LEVELS, Command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import quote, split
 from hashelld.cib.diagnostic import nearest
-from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_command
 
@@ -35,6 +36,16 @@ ROUNDS_MAX: Final = 3
 _LOOKING: Final = ("status", "show", "list", "config", "info")
 _CONSENTS: Final = ("--yes", "-y", "--force", "-F")
 _FORMATS: Final = ("-o", "--output", "--format", "--output-format")
+_OPTIONS: Final = {"-f": "--follow", "-fu": "--follow", "-n": "--limit", "--tail": "--lines", "-w": "--watch"}
+"""Options of other programs, for the commands that have their counterpart."""
+_TOOLS: Final = {
+    "systemctl": "start stop restart reload status is-active enable disable cat edit list-units reset-failed",
+    "kubectl": "get describe logs edit delete apply drain cordon uncordon label rollout explain",
+    "git": "log diff revert status",
+}
+"""Programs whose name may come first, with those of their commands that mean the same here."""
+_NOUNS: Final = dict.fromkeys(("pod", "deployment"), "resource") | {name: name for name in SUBJECTS}
+_NAMES: Final = ("resource", "node", "nodes", "selection", "version")
 _OF_PCS: Final = frozenset({"add", "set", "delete", "remove", "rule", "prefers", "avoids", "then", "with"})
 """A constraint with one of these words is in the syntax of pcs, and not a statement."""
 _EVENTS: Final = {
@@ -42,12 +53,33 @@ _EVENTS: Final = {
     **dict.fromkeys(("fail", "fails", "failure", "crash", "dies", "lost"), "--node-fail"),
     **dict.fromkeys(("up", "online"), "--node-up"),
 }
-_WHOLE_LINES: Final = {
+_PHRASES: Final = {
     "status --full": "status full",
     "constraint status": "constraint list",
     "stonith check": "stonith test",
     "crm_mon -1": "status",
+    "is-active NAME": "resource locate NAME --nodes",
+    "enable --now": "resource start",
+    "rollout restart": "resource restart",
+    "apply -f": "apply",
+    "resource cleanup --all": "resource cleanup",
+    "resource relocate run": "failback",
+    "resource ungroup": "configure ungroup",
+    "resource group add NAME": "configure modgroup NAME add",
+    "resource group remove NAME": "configure modgroup NAME remove",
 }
+"""Beginnings of lines, in hashell's words. The rest of the line stays."""
+_BEFORE_SETTINGS: Final = {
+    "resource param NAME": "resource update NAME",
+    "resource meta NAME": "resource update NAME meta",
+    "resource op add NAME ACTION": "resource update NAME op ACTION",
+    "resource defaults": "configure rsc_defaults",
+    "resource defaults update": "configure rsc_defaults",
+    "resource op defaults": "configure op_defaults",
+    "resource op defaults update": "configure op_defaults",
+    "property set": "configure property",
+}
+"""The same for lines whose rest is NAME=VALUE words."""
 _PLAIN_READS: Final = frozenset(
     {"cluster quorum", "cluster sbd", "cluster ticket", "configure property", "configure rsc_defaults"}
 )
@@ -57,11 +89,13 @@ Words = list[str]
 
 
 class Correction(msgspec.Struct, frozen=True):
-    """A line that the shell accepts."""
+    """A line that the shell accepts, or what to do instead."""
 
     line: str
     may_run: bool = False
     """It is no guess, and it changes nothing."""
+    instead: str = ""
+    """For a line of pcs, which is never offered: the usage of hashell's nearest command."""
 
 
 def explain(error: HashellError, line: str, level: str, scope: Scope | None) -> Correction | None:
@@ -71,10 +105,10 @@ def explain(error: HashellError, line: str, level: str, scope: Scope | None) -> 
         found = _corrected(line, mistakes, level, scope, ROUNDS_MAX)
     except HashellError:  # No cluster answers, so names cannot be checked.
         found = _corrected(line, mistakes, level, None, ROUNDS_MAX)
-    if found is None:
-        if instead := _instead(_as_from_top(line, level)):
-            error.args = (f"{error}\nhashell has no such command. Instead: {instead}",)
-        return None
+    if found and found.instead:
+        error.args = (f"{error}\nInstead: {found.instead}",)
+    if found is None or found.instead:
+        return found
     text = str(error)
     if mistakes and not all(one.meant for one in mistakes):
         text = render(line, [msgspec.structs.replace(mistakes[0], hint="")])
@@ -87,8 +121,8 @@ def _corrected(
     line: str, mistakes: tuple[Mistake, ...], level: str, scope: Scope | None, steps: int
 ) -> Correction | None:
     """The first translation that is accepted; else the line with its misspelled words mended."""
-    found = _candidates(line, mistakes, level, scope, steps)
-    return next(filter(None, found), None) or _mended(line, mistakes, level, scope, steps)
+    found = (one for one in _candidates(line, mistakes, level, scope, steps) if one and one.line != line)
+    return next(found, None) or _mended(line, mistakes, level, scope, steps)
 
 
 def _candidates(
@@ -102,9 +136,9 @@ def _candidates(
     spellings = _as_from_top(line, level)
     divided = [_without_options(words) for words in spellings]
     for words, options in divided:
+        forms = (*_other_forms(words, scope), *_rephrased(words), *_constraint_forms(words))
         yield from (accepted([*one, *options], only_reads=True) for one in _reading_forms(words))
-        yield from (accepted([*one, *options]) for one in _other_forms(words, scope))
-        yield from (accepted([*one, *options]) for one in _constraint_forms(words))
+        yield from (accepted([*one, *options]) for one in forms)
     if not mistakes:
         return
     for words, options in divided:
@@ -112,24 +146,28 @@ def _candidates(
         yield accepted([*words, *options], steps=0)  # It may have had `sudo` or `-o json`.
         paths = same_as(word, place)
         if len(paths) > 1:
-            paths = (_knowing(paths, rest, scope) or paths)[:1] if rest else []
-        yield from (accepted([*path.split(), *rest, *options], is_sure=True) for path in paths)
+            paths = [path for path in paths if not _command_of(path).changes] or _knowing(paths, rest, scope)
+        yield from (accepted([*path.split(), *rest, *options]) for path in paths)
     missing = {one.missing for one in mistakes} - {""}
-    yield from (_of_pcs(words, missing) for words in spellings)
+    if level != "configure" or split(line)[1:]:  # There, `tag` alone is a statement that lacks its words.
+        yield from (_of_pcs(words, missing) for words in spellings)
     if not _names_command(line, level):  # `stonith delete web` must not become the deletion of a resource.
         yield from (accepted([*one, *options]) for words, options in divided for one in _of_other_level(words, scope))
 
 
 def _names_command(line: str, level: str) -> bool:
     try:
-        return resolve(line, split(line), level).command is not None
+        target = resolve(line, split(line), level)
     except BadLine:
         return False
+    return target.command is not None and not target.is_short
 
 
 def _of_other_level(words: Words, scope: Scope | None) -> Iterator[Words]:
     """The one command that has this name. With a choice, or a level that was typed, it must know the argument."""
     place, word, rest = _command_in(words)
+    if place in SUBJECTS and not _knowing([f"{place} {SUBJECTS[place]}"], rest, scope):
+        return
     paths = namesakes(word, place)
     is_change = any(_command_of(path).changes for path in paths)
     if len(paths) > 1 or (is_change and (place or not rest)):
@@ -162,27 +200,34 @@ def _knowing(paths: list[str], arguments: Words, scope: Scope | None) -> list[st
     return exact or [path for path in known if nearest(arguments[0], known[path])]
 
 
-def _accepted(
-    words: Words, level: str, scope: Scope | None, steps: int, *, only_reads: bool = False, is_sure: bool = False
-) -> Correction | None:
-    """A translation as it is typed at this level, if the shell accepts it, perhaps with a name mended.
+def _has_unknown_name(call: Call, scope: Scope | None) -> bool:
+    """Some commands bind any word, and refuse it when they run: `node standby`, `configure edit`."""
+    places, words = call.command.positionals, tuple(map(str, call.arguments))
+    for at, word in enumerate(words):
+        kind = places[min(at, len(places) - 1)].kind
+        is_name = kind.name in _NAMES and not (kind.is_known_only or ":" in word or word.lstrip("-").isdigit())
+        if scope and is_name and not any(fnmatchcase(one.text, word) for one in kind.candidates(scope, words[:at])):
+            return True
+    return False
 
-    If the command `is_sure`, it is offered even with an unknown name: the user then has only that to correct.
-    """
+
+def _accepted(
+    words: Words, level: str, scope: Scope | None, steps: int, *, only_reads: bool = False
+) -> Correction | None:
+    """A translation as it is typed at this level, if the shell accepts it, perhaps with a name mended."""
     line = " ".join(words)
     try:
+        command = resolve(line, split(line), "").command
+        own = {f"--{one.name}" for one in command.options} if command else ()
+        line = " ".join(_OPTIONS[word] if _OPTIONS.get(word, "") in own else word for word in words)
         call = call_at(line, "", scope)
     except BadLine as bad:
-        if not all(one.missing for one in bad.mistakes):
-            return None
-        found = _mended(line, bad.mistakes, "", scope, steps) or (Correction(line) if is_sure else None)
-        return found and Correction(_at_level(found.line, level, None))
-    if not isinstance(call, Call):
+        found = _mended(line, bad.mistakes, "", scope, steps) if all(one.missing for one in bad.mistakes) else None
+        return found and Correction(_at_level(found.line, level, None), instead=found.instead)
+    if not isinstance(call, Call) or _has_unknown_name(call, scope):
         return None
     is_plain_read = call.command.path in _PLAIN_READS and not call.arguments and not call.options
-    only_reads = only_reads or is_plain_read or not call.command.changes
-    # The exit code of `check` is not that of `systemctl is-active`: a resource that is meant to be stopped is OK.
-    return Correction(_at_level(line, level, scope), only_reads and call.command.path != "check")
+    return Correction(_at_level(line, level, scope), only_reads or is_plain_read or not call.command.changes)
 
 
 def _at_level(line: str, level: str, scope: Scope | None) -> str:
@@ -196,7 +241,8 @@ def _at_level(line: str, level: str, scope: Scope | None) -> str:
 
 def _mended(line: str, mistakes: tuple[Mistake, ...], level: str, scope: Scope | None, steps: int) -> Correction | None:
     """A guess keeps no --yes or --force, which were meant for something else. No name to fence or delete is guessed."""
-    if not (steps and mistakes and all(one.meant for one in mistakes)):
+    nodes = scope.node_names() if scope and mistakes else ()  # node2 is no slip for the word `node`.
+    if not (steps and mistakes and all(one.meant and line[one.start : one.end] not in nodes for one in mistakes)):
         return None
     for one in sorted(mistakes, key=lambda one: -one.start):
         line = line[: one.start] + quote(one.meant) + line[one.end :]
@@ -207,25 +253,31 @@ def _mended(line: str, mistakes: tuple[Mistake, ...], level: str, scope: Scope |
         call = call_at(line, level, scope)
     except BadLine as bad:
         found = _corrected(line, bad.mistakes, level, scope, steps - 1)
-        return found and Correction(found.line)
-    is_destroying = isinstance(call, Call) and call.command.destroys
-    return None if is_destroying and any(one.missing for one in mistakes) else Correction(line)
+        return found and Correction(found.line, instead=found.instead)
+    is_name_guessed = any(one.missing for one in mistakes)
+    if isinstance(call, Call) and (_has_unknown_name(call, scope) or (call.command.destroys and is_name_guessed)):
+        return None
+    return Correction(line)
 
 
 def _as_from_top(line: str, level: str) -> list[Words]:
     """The words as they were typed, with their quotes. Each way to read them has its level, and no abbreviation."""
     found = split(line)
     words = [line[one.start : one.end] for one in found]
-    if words[:1] == ["sudo"]:
-        return _as_from_top(line[found[0].end :], "") if words[1:] else []
-    if words[1:] and words[0] in PROGRAMS:
-        return _as_from_top(line[found[0].end :], "")
+    if words[:1] in (["systemctl"], ["journalctl"]):
+        words = [word.removesuffix(".service").removeprefix("--unit=") for word in words if word != "-u"]
+    if words[1:] and (words[0] in ("sudo", *PROGRAMS) or words[1] in _TOOLS.get(words[0], "").split()):
+        return _as_from_top(" ".join(words[1:]), "")
     spellings = [[level, *words], words] if level and words[0] not in LEVELS else [words]
     for used in (1, 2):
         with suppress(BadLine):
             target = resolve(line, found[:used], level)
             path = target.level if target.command is None else target.command.path
             spellings.append([*path.split(), *words[target.used :]])
+    if level and _names_command(line, level):  # `delete web` at the level of nodes is not about a resource.
+        return spellings[-1:]
+    if words[1:] and words[0] not in LEVELS and (subject := _NOUNS.get(words[1].removesuffix("s"))):
+        spellings.append([subject, words[0], *words[2:]])  # As in `delete node node3`, and `get pods`.
     return [*map(list, dict.fromkeys(map(tuple, spellings)))]
 
 
@@ -247,16 +299,12 @@ def _without_options(words: Words) -> tuple[Words, Words]:
 def _reading_forms(words: Words) -> Iterator[Words]:
     """hashell's words for lines that only read, although their command could change something."""
     match words:
-        case _ if " ".join(words) in _WHOLE_LINES:
-            yield _WHOLE_LINES[" ".join(words)].split()
         case ["resource", "param" | "meta" | "utilization", _] | ["node", "attribute" | "utilization", _]:
             yield [*words, "show"]
         case ["resource", "relocate", "show" | "dry-run", *names]:
             yield ["failback", *names, DRY_RUN]
         case ["cluster", "quorum" | "sbd" | "ticket" | "links" | "health", verb] if verb in _LOOKING:
             yield words[:2]
-        case ["stonith", "history", "show", *nodes]:
-            yield ["stonith", "history", *nodes]
         case ["constraint" | "stonith" as level, name]:
             yield [level, LEVELS[level].alone, name]
         case ["simulate", first, second] if first in _EVENTS or second in _EVENTS:
@@ -266,23 +314,32 @@ def _reading_forms(words: Words) -> Iterator[Words]:
             return
 
 
+def _rephrased(words: Words) -> Iterator[Words]:
+    """The line with another beginning. In a phrase, a word in capitals stands for any word."""
+    for phrase, own in (_PHRASES | _BEFORE_SETTINGS).items():
+        typed, rest = dict(zip(phrase.split(), words, strict=False)), words[len(phrase.split()) :]
+        is_begun = all(one in typed and (one.isupper() or typed[one] == one) for one in phrase.split())
+        if is_begun and (phrase in _PHRASES or (rest and all("=" in one for one in rest))):
+            removed = [f"-{one[:-1]}" if one.endswith("=") and own.startswith("configure") else one for one in rest]
+            yield [*(typed.get(one, one) for one in own.split()), *removed]
+
+
 def _other_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
     """hashell's words for lines whose arguments have another form here."""
+    known = {one.id for one in scope.cib().objects} if scope and words[:1] == ["resource"] else set()
     match words:
-        case ["resource", "update" | "param" | "meta" | "utilization" as verb, name, setting] if "=" in setting:
-            yield ["resource", "param" if verb == "update" else verb, name, *_set_or_deleted(setting)]
-        case ["node", "attribute" | "utilization", _, setting] if "=" in setting:
+        case ["node" | "resource", "utilization", _, setting] if "=" in setting:
             yield [*words[:3], *_set_or_deleted(setting)]
-        case ["resource", "param", name, *settings] if settings and all("=" in one for one in settings):
-            yield ["pcs", "resource", "update", name, *settings]
-        case ["resource", "delete" | "remove", *names] if _are_primitives(names, scope):
-            yield ["configure", "delete", *names, "--cascade"]
-        case ["resource", "describe", name] if scope is None or scope.cib().find(name) is None:
+        case ["node", "attribute" | "update" | "label", name, setting] if "=" in setting:
+            yield ["node", "attribute", name, *_set_or_deleted(setting)]
+        case ["resource", "group", "add", name, *members] if members and name not in known and known >= {*members}:
+            yield ["configure", "group", name, *members]
+        case ["resource", "clone" | "promotable", name, *meta] if name in known and all("=" in one for one in meta):
+            yield ["configure", words[1], f"{name}-clone", name, *(["meta", *meta] if meta else [])]
+        case ["resource", "describe", name] if name not in known:
             yield ["ra", "info", name]
-        case ["resource", "relocate", "run", *names]:
-            yield ["failback", *names]
-        case ["property", "set", *settings] if settings and all(one.partition("=")[2] for one in settings):
-            yield ["configure", "property", *settings]
+        case ["property", "unset", *names] if names and not any(name.startswith("-") for name in names):
+            yield ["configure", "property", *(f"-{name}" for name in names)]
         case _:
             return
 
@@ -292,6 +349,10 @@ def _constraint_forms(words: Words) -> Iterator[Words]:
     match words:
         case ["constraint", "location" | "colocation" | "order" as kind, *rest] if any(one[-1] == ":" for one in rest):
             yield ["configure", kind, *rest]
+        case ["constraint", "create" | "add", kind, *rest] | ["constraint", kind, "create" | "add", *rest]:
+            yield from _constraint_forms(["constraint", kind, *rest])
+            if not {"prefers", "avoids", "rule", "then"}.isdisjoint(rest):
+                yield ["constraint", kind, *rest]
         case ["constraint", "colocation", first, *rest] if first not in _OF_PCS and ("with" in rest or len(rest) == 1):
             yield ["constraint", "colocation", "add", first, *(rest if rest[1:] else ("with", *rest))]
         case ["constraint", "order" | "location" as kind, first, second] if _OF_PCS.isdisjoint((first, second)):
@@ -312,36 +373,24 @@ def _set_or_deleted(setting: str) -> Words:
     return ["set", name, value] if value else ["delete", name]
 
 
-def _are_primitives(names: Words, scope: Scope | None) -> bool:
-    """pcs deletes the members with a group or clone, and `configure delete` does not."""
-    return bool(names) and scope is not None and all(isinstance(scope.cib().find(name), Primitive) for name in names)
-
-
 def _of_pcs(words: Words, missing: set[str]) -> Correction | None:
     """The line with `pcs` before it, if that takes it. pcs would not find a `missing` name either."""
-    found = _row_of(words)
-    if found is None or not found[0].function:
-        return None
-    row, rest, options = found
-    is_other_command = not missing.isdisjoint(words[: len(row.words.split())])  # `resource op add` is not `operations`.
-    names = set() if is_other_command else missing.intersection(word for word in rest if "=" not in word)
-    if len(rest) < fewest_words(row.arguments) or (names and row.path != "resource list"):
-        return None
-    try:
-        admitted(row, rest, options)
-    except HashellError:
-        return None
-    return Correction(" ".join(("pcs", *words)), may_run=not names and _only_reads(row, rest))
-
-
-def _row_of(words: Words) -> tuple[Row, tuple[str, ...], dict[str, str]] | None:
     texts = (one.text for one in split(" ".join(words)))
     try:
         line = in_todays_words(parse(text for text in texts if text not in ("--json", DRY_RUN)))
+        if (found := find(line.words)) is None or found[0].path == "node":
+            return None
+        row, rest = found
+        if not row.function:
+            return Correction("", instead=row.own)
+        admitted(row, rest, line.options)
     except HashellError:
         return None
-    found = find(line.words)
-    return found and (*found, dict(line.options))
+    is_other_command = not missing.isdisjoint(words[: len(row.words.split())])  # `resource op add` is not `operations`.
+    names = set() if is_other_command else missing.intersection(word for word in rest if "=" not in word)
+    if len(rest) < fewest_words(row.arguments) or names:
+        return None
+    return Correction(" ".join(("pcs", *words)), may_run=_only_reads(row, rest), instead=row.own)
 
 
 def _only_reads(row: Row, rest: tuple[str, ...]) -> bool:
@@ -351,9 +400,3 @@ def _only_reads(row: Row, rest: tuple[str, ...]) -> bool:
     if row.function.startswith("on_cluster:"):
         return row.own in _PLAIN_READS or not _command_of(row.own).changes
     return row.path in ("resource group list", "constraint ref", "property defaults", "acl", "acl config")
-
-
-def _instead(spellings: list[Words]) -> str:
-    """What to do in place of a command of pcs that has no counterpart."""
-    rows = (found[0] for found in map(_row_of, spellings) if found)
-    return next((row.own for row in rows if not row.function and row.path not in LEVELS), "")

@@ -88,9 +88,8 @@ prompt for editing, together with the remaining lines.
 
 If the shell refuses a line but can tell what you meant, the error ends with `Try:` and the whole command. The prompt
 puts that into the next line, unless you have typed on: Enter runs it, a double Enter does not, and Ctrl-C drops it.
-This works for misspelled
-words, commands of other levels, and the words of pcs, systemctl and kubectl. Such a line runs at once only if it
-changes nothing and is not misspelled, as with `quorum status`.
+This works for misspelled words, commands of other levels, and common commands of pcs, systemctl, kubectl and git.
+Such a line runs at once only if it changes nothing and is not misspelled, as with `systemctl is-active web`.
 """
 _WITHOUT_LEVEL: Final = """
 You can leave out the level if only one level has the command, and you write its name in full: `standby node1`,

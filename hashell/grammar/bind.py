@@ -16,6 +16,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import Word, join, split
 from hashelld.model.duration import parse_duration
+from hashelld.model.score import parse_score
 from hashelld.utf8 import as_path
 
 
@@ -224,7 +225,7 @@ def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) ->
     where = f" in {level}" if level else ""
     known = names if level else (*names, *SHORT_FORMS)
     hint = elsewhere_hint(word.text, level)
-    hint, similar = (hint, "") if hint else suggestion(word.text, known)
+    hint, similar = (hint, "") if hint else suggestion(word.text, (name for name in known if name != "pcs"))
     hint = hint or topic_hint(word.text)
     text = f"no command '{word.text}'{where}"
     raise BadLine(line, [Mistake(text=text, start=word.start, end=word.end, hint=hint, meant=similar)])
@@ -261,7 +262,7 @@ class _Binder:
             if rest and rest[0].kind.is_raw:
                 self._raw(rest[0])
                 break
-            if _is_option(word.text):
+            if _is_option(word.text) or self._is_short_option(word.text):
                 if self._option(word):
                     continue
             elif not word.is_closed and not (rest and rest[0].kind.is_rest):
@@ -287,6 +288,11 @@ class _Binder:
             common=frozenset(self.common),
             wait_ms=self.wait_ms,
         )
+
+    def _is_short_option(self, text: str) -> bool:
+        """`-f` is no name, and no pattern. It can only be a value, or a part of a statement."""
+        is_taken = self.rest and (self.rest[0].kind.is_rest or self.rest[0].name == "value")
+        return text[:1] == "-" and text[1:2].isalpha() and parse_score(text) is None and not is_taken
 
     def _next(self) -> Word | None:
         """The next word that has a meaning, in hashell's spelling."""
@@ -427,8 +433,10 @@ class _Binder:
             self.at += 1
             return True
         if parameter is None:
-            hint, found = suggestion(name, [*COMMON, *(f"--{one.name}" for one in self.command.options)])
-            self._wrong(word, f"{self.command.path} has no option {name}", hint, meant=found and found + equals + given)
+            known = [*COMMON, *(f"--{one.name}" for one in self.command.options)]
+            hint, found = suggestion(name.lstrip("-"), (one[2:] for one in known))  # The dashes make no likeness.
+            hint, found = hint.replace("'", "'--", 1), found and f"--{found}{equals}{given}"
+            self._wrong(word, f"{self.command.path} has no option {name}", hint, meant=found)
             self.at += 1
             return True
         self.at += 1

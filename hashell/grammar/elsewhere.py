@@ -7,64 +7,57 @@ from typing import Final
 from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of, summaries
 
 
-_CREATE: Final = ("script run service", "configure primitive")
-_KINDS: Final = ("constraint location", "constraint colocation", "constraint order")
-_LOGS: Final = ("history resource", "history node", "events")
+SUBJECTS: Final = {"resource": "status", "node": "show", "constraint": "delete", "stonith": "config"}
+"""The levels that have one kind of thing, each with a command that knows their names."""
+_VERBS: Final = dict.fromkeys(("add", "new"), "create") | dict.fromkeys(("rm", "remove", "del"), "delete")
 _SAME: Final[dict[str, tuple[str, ...]]] = {
-    # pcs.
+    # The verbs that all subjects have.
+    "create": ("resource create", "stonith create"),
+    "update": ("stonith update", "resource update"),
+    "delete": ("stonith delete", "resource delete", "constraint delete", "node delete", "configure delete"),
+    "edit": ("configure edit",),
+    "node create": ("cluster add",),
+    "node config": ("node show",),
+    "constraint update": ("configure edit",),
+    "cib create": ("cib new",),
+    # pcs and crmsh.
     "resource primitive": ("configure primitive",),
-    "resource enable": ("resource start",),
-    "resource disable": ("resource stop",),
     "resource config": ("configure show",),
     "resource describe": ("describe", "ra info"),
-    "node unstandby": ("node online",),
-    "node unmaintenance": ("node ready",),
+    "unstandby": ("node online",),
+    "unmaintenance": ("node ready",),
     "cluster standby": ("node standby",),
     "cluster unstandby": ("node online",),
-    "cib create": ("cib new",),
-    "stonith add": ("stonith create",),
+    **dict.fromkeys(("failover", "switchover", "migrate"), ("resource move",)),
     # kubectl.
-    "get": ("status", "configure show"),
-    "logs": _LOGS,
+    "get": ("status", "resource status", "node show", "configure show"),
     "explain": ("resource why", "ra info"),
     "inspect": ("describe",),
-    "drain": ("node standby",),
-    "cordon": ("node standby",),
+    **dict.fromkeys(("drain", "cordon"), ("node standby",)),
     "uncordon": ("node online",),
-    "unstandby": ("node online",),
-    # systemctl.
+    # systemctl and git.
+    **dict.fromkeys(("logs", "journalctl"), ("resource logs", "history node", "events")),
     "enable": ("resource start", "cluster enable"),
     "disable": ("resource stop", "cluster disable"),
     "reload": ("resource restart",),
-    "is-active": ("check --resource",),
     "list-units": ("status",),
     "reset-failed": ("resource cleanup",),
     "cat": ("configure show",),
+    "revert": ("undo",),
+    "diff": ("configure diff", "history diff"),
 }
-"""Words of other programs, and what does the same here with the same arguments. Without a level: in every level."""
+"""Other words, and what does the same here with the same arguments: the first command that takes them."""
 _RELATED: Final[dict[str, tuple[str, ...]]] = {
     # pcs and Pacemaker's tools.
-    "resource add": _CREATE,
-    "resource group": ("configure group",),
-    "resource clone": ("configure clone",),
-    "resource delete": ("configure delete",),
-    "resource remove": ("configure delete",),
-    "resource update": ("resource param",),
-    "resource relocate": ("failback",),
-    "resource debug-start": ("configure rsctest",),
-    "node create": ("cluster add",),
-    "node add": ("cluster add",),
+    "node update": ("node attribute",),
     "cluster create": ("cluster init",),
-    "cluster setup": ("cluster init",),
-    "cluster auth": ("cluster join",),
-    "constraint add": _KINDS,
-    "constraint create": _KINDS,
-    "stonith sbd": ("cluster sbd",),
-    "crm_mon": ("mon",),
+    "constraint create": ("constraint location", "constraint colocation", "constraint order"),
+    "stonith off": ("stonith disable", "stonith fence"),
+    **dict.fromkeys(("crm_mon", "top", "watch"), ("mon",)),
     "cibadmin": ("configure show",),
     # crmsh.
     "corosync": ("cluster quorum", "cluster links", "cluster add"),
-    "cibstatus": ("simulate",),
+    **dict.fromkeys(("cibstatus", "history graph"), ("simulate",)),
     "template": ("script list",),
     "assist": ("configure rsc_template", "configure colocation"),
     "site": ("cluster ticket",),
@@ -72,19 +65,15 @@ _RELATED: Final[dict[str, tuple[str, ...]]] = {
     "configure user": ("configure acl_target",),
     "cluster rename": ("cluster init",),
     "history detail": ("history log",),
-    "history graph": ("simulate",),
     "history session": ("report",),
     "history setnodes": ("history node",),
     # kubectl and systemctl.
-    "create": _CREATE,
-    "add": (*_CREATE, "cluster add"),
+    "is-active": ("resource locate",),
     "resources": ("resource status",),
     "nodes": ("node show",),
-    "top": ("mon",),
-    "watch": ("mon",),
     "label": ("node attribute",),
     "rollout": ("cluster rolling", "undo"),
-    "journalctl": _LOGS,
+    "off": ("resource stop", "maintenance off"),
     "reboot": ("cluster rolling", "node fence"),
 }
 """The same for commands that take other arguments, or do only something similar."""
@@ -93,21 +82,23 @@ _OTHER_SHELLS: Final = _SAME | _RELATED
 
 def elsewhere(word: str, level: str) -> list[str]:
     """The commands that may be meant by a word that this level does not know, as typed at the top."""
-    return [*(_OTHER_SHELLS.get(_key(word, level)) or named(word))]
+    return same_as(word, level) or [*(_OTHER_SHELLS.get(_key(word, level)) or named(word))]
 
 
 def same_as(word: str, level: str) -> list[str]:
-    """The commands that do what this word does in another program, with the same arguments."""
-    return [*_SAME.get(_key(word, level), ())]
+    """The commands that do what this word does in this level, with the same arguments."""
+    key = _key(word, level)
+    return [path for path in _SAME.get(key, ()) if key.startswith(level) or path.startswith(f"{level} ")]
 
 
 def namesakes(word: str, level: str) -> list[str]:
-    """The commands of other levels with this name, unless other programs mean something else by it."""
-    return [] if _key(word, level) in _OTHER_SHELLS else named(word)
+    """The commands that do this in other levels, unless other programs mean something else by the word."""
+    return [] if _key(word, level) in _RELATED else elsewhere(word, level)
 
 
 def _key(word: str, level: str) -> str:
-    return f"{level} {word}" if f"{level} {word}" in _OTHER_SHELLS else word
+    verb = _VERBS.get(word, word)
+    return f"{level} {verb}" if f"{level} {verb}" in _OTHER_SHELLS else verb
 
 
 def named(word: str) -> list[str]:
@@ -139,4 +130,6 @@ def topic_hint(word: str) -> str:
 def hint(word: str, level: str) -> str:
     """A suggestion for a word that this level does not know; empty if no other level has it."""
     found = elsewhere(word, level)
+    if found and level in SUBJECTS and _key(word, level) not in _OTHER_SHELLS:
+        return f"see: help {level}"  # A command that only has the same name is about something else.
     return f"did you mean '{found[0]}'?" if len(found) == 1 else f"see: {', '.join(found)}" if found else ""

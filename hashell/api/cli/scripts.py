@@ -76,7 +76,7 @@ def run_typed(session: Session, line: str, run: Callable[[Session, str], Ran] = 
         if found is None or not found.may_run:
             mask_error(session, error)
             raise
-    if "--json" not in found.line.split() and not session.options.json:
+    if "--json" not in found.line.split() and not (session.options.json or found.instead):
         tell(f"note: in hashell, this is: {masked_command(found.line)}")
     before = session.options
     session.options = replace(before, shows_secrets=False)  # The user has not chosen a command that prints them.

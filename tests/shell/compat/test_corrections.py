@@ -8,7 +8,8 @@ import pytest
 
 from hashell.api.cli.scripts import run_typed
 from hashell.api.host.needs import parsed
-from hashell.errors import HashellError
+from hashell.compat.corrections import explain
+from hashell.errors import Failed, HashellError
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.words import join
@@ -20,33 +21,47 @@ from tests.shell.memory import WEB, Shell
 
 
 OFFERED = {
-    "resource update web port=81": "resource param web set port 81",
-    "resource param web port=81": "resource param web set port 81",
-    "rsc update web page='a b' --wait": "resource param web set page 'a b' --wait",
-    "resource update web page=": "resource param web delete page",
-    "resource param web port=81 page=a": "pcs resource update web port=81 page=a",
-    "resource meta web priority=5": "resource meta web set priority 5",
+    "resource param web port=81": "resource update web port=81",
+    "rsc param web page='a b' port= --wait": "resource update web page='a b' port= --wait",
+    "resource meta web priority=5": "resource update web meta priority=5",
     "node attribute node1 rack=a": "node attribute node1 set rack a",
     "resource disable web cache": "resource stop web cache",
     "resource enable web --wait=30": "resource start web --wait=30",
-    "resource delete web": "configure delete web --cascade",
-    "resource delete apps": "pcs resource delete apps",
+    "resource rm web": "resource delete web",
+    "resource new x Dummy --group apps": "resource create x Dummy --group apps",
+    "resource cleanup --all": "resource cleanup",
+    "node create node4": "cluster add node4",
+    "add node node4": "cluster add node4",
+    "node update node1 rack=a": "node attribute node1 set rack a",
+    "constraint create order web cache": "constraint order web then cache",
+    "constraint add location web prefers node2": "constraint location web prefers node2",
+    "constraint colocation create web with cache": "constraint colocation add web with cache",
+    "constraint update web-prefers-node1": "configure edit web-prefers-node1",
+    "rm web": "resource delete web",
+    "delete web-prefers-node1": "constraint delete web-prefers-node1",
+    "kubectl delete node node3": "node delete node3",
+    "update web port=81": "resource update web port=81",
+    "edit": "configure edit",
+    "revert": "undo",
+    "git revert": "undo",
+    "failover web": "resource move web",
+    "failover web node2": "resource move web node2",
+    "sudo systemctl restart web.service": "resource restart web",
+    "systemctl enable --now web": "resource start web",
     "resource relocate run web": "failback web",
     "node unstandby node1": "node online node1",
     "cluster standby node1": "node standby node1",
-    "resource standby node1": "node standby node1",
+    "cluster unstandby --all": "node online --all",
     "drain node1": "node standby node1",
     "restart web": "resource restart web",
     "sudo stop web": "resource stop web",
     "stop node1": "cluster stop node1",
     "property set stonith-enabled=true": "configure property stonith-enabled=true",
-    "property unset stonith-enabled": "pcs property unset stonith-enabled",
+    "property unset stonith-enabled": "configure property -stonith-enabled",
+    "property set stonith-enabled=": "configure property -stonith-enabled",
     "primitive x Dummy params a='b c'": "configure primitive x Dummy params a='b c'",
-    "resource create x Dummy --group apps": "pcs resource create x Dummy --group apps",
-    "resource group add apps web": "pcs resource group add apps web",
-    "resource op add web monitor interval=5s": "pcs resource op add web monitor interval=5s",
-    "resource move web node2 --master": "pcs resource move web node2 --master",
-    "resource defaults resource-stickiness=1": "pcs resource defaults resource-stickiness=1",
+    "resource group remove apps queue": "configure modgroup apps remove queue",
+    "resource ungroup apps": "configure ungroup apps",
     "constraint colocation web with cache": "constraint colocation add web with cache",
     "constraint order web cache": "constraint order web then cache",
     "constraint location web node2": "constraint location web prefers node2",
@@ -54,7 +69,6 @@ OFFERED = {
     "location web prefers node2": "constraint location web prefers node2",
     "location l web 5: node2": "configure location l web 5: node2",
     "constraint location web prefers node2 50": "constraint location web prefers node2=50",
-    "resource is-active web": "check --resource web",
     "resource sto web": "resource stop web",
     # Guesses do not run, even if they only read.
     "stauts": "status",
@@ -63,7 +77,6 @@ OFFERED = {
     "resource why wbe nod2 --jsno": "resource why web node2 --json",
     "resource param web sett port 81": "resource param web set port 81",
     "resource stop wbe --yes --force": "resource stop web",
-    "resource list Dummy": "pcs resource list Dummy",
 }
 RUN = {
     "quorum status": "cluster quorum",
@@ -78,12 +91,15 @@ RUN = {
     "resource relocate show": "failback --dry-run",
     "show web": "configure show web",
     "constraint web": "constraint list web",
-    "constraint --full": "pcs constraint --full",
-    "stonith history show": "stonith history",
-    "property list": "pcs property list",
-    "resource defaults": "pcs resource defaults",
-    "resource standards": "pcs resource standards",
-    "status cluster": "pcs status cluster",
+    "is-active web": "resource locate web --nodes",
+    "kubectl get nodes": "status nodes",
+    "get pods": "resource status",
+    "get node node1": "node show node1",
+    "node config": "node show",
+    "logs node1": "history node node1",
+    "git log -n 5": "log --limit 5",
+    "git diff": "configure diff",
+    "git status": "status",
 }
 
 
@@ -115,15 +131,84 @@ def test_what_only_reads_runs_and_says_as_what(line: str, capsys):
     ["stop", "restart", "enable", "resource move", "resource status nothing",
      "cluster rename web", "node standby nothing", "frobnicate web", "resource stop web 'open",
      "node standby node4", "node fence ndoe2 --yes", "configure delete wbe", "stonith delete web",
-     "constraint delete apps", "stonith update web port=1", "stonith on", "off", "reboot node1"],
+     "constraint delete apps", "stonith update web port=1", "stonith on", "off", "reboot node1",
+     "get nodes -o wide", "get nothing", "resource disable nothing", "disable --all", "drain nothing", "drain web",
+     "edit nothing", "rm wbe", "logs -f node1", "resource standby node1", "stonith stop web", "node start",
+     "pccs status", "revert web", "off web", "config node2",
+     "git rm web", "kubectl create deployment web", "tag create t web", "history node node1 --tail"],
 )  # fmt: skip
 def test_nothing_is_offered_if_it_cannot_be_told(line: str):
     assert refusal(line).correction == ""
 
 
-def test_a_translation_keeps_a_name_that_is_unknown():
-    assert refusal("resource disable nothing").correction == "resource stop nothing"
-    assert refusal("disable nothing").correction == "resource stop nothing"
+@pytest.mark.parametrize(
+    ("line", "hint"),
+    [
+        ("stonith off", "see: stonith disable, stonith fence"),
+        ("stonith on", "see: help stonith"),
+        ("resource new", "did you mean 'resource create'?"),
+        ("rm d4", "resource delete"),
+        ("resource disable nothing", "Instead: resource stop ID"),
+        ("resource move web node2 --master", "Instead: resource move ID NODE"),
+    ],
+)
+def test_without_an_offer_the_hint_stays_with_the_subject(line: str, hint: str):
+    assert hint in str(refusal(line)).splitlines()[-1]
+
+
+@pytest.mark.parametrize("line", ["constraint --full", "property list", "status cluster", "stonith history show"])
+def test_a_line_of_pcs_that_only_reads_runs_and_does_not_teach_pcs(line: str, capsys):
+    assert run_typed(Shell().session, line) == run_typed(Shell().session, f"pcs {line}")
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize("line", ["logs -f web", "journalctl -fu web", "journalctl -u web.service -f"])
+def test_the_log_of_a_service_is_followed(line: str):
+    session = Shell().session
+    try:
+        call = call_of(line, session)
+    except BadLine as error:
+        explain(error, line, "", session)
+        call = call_of(error.correction, session)
+    assert isinstance(call, Call)
+    assert (call.command.path, call.arguments, call.options) == ("resource logs", ("web",), {"follow": True})
+
+
+@pytest.mark.parametrize("line", ["history resource -f web", "log web -f", "stonith list -x", "cib new -x"])
+def test_a_short_option_is_not_taken_for_a_name(line: str):
+    assert "has no option -" in str(refusal(line))
+
+
+def test_wait_is_not_ignored_silently_by_a_command_that_only_reads(run):
+    code, _out, err = run("configure", "show", "--wait")
+    assert (code, err) == (0, "warning: configure show changes nothing, so --wait has no effect\n")
+
+
+def test_pcs_has_nothing_to_clear_after_a_relocation(run):
+    assert run("pcs", "resource", "relocate", "clear") == (0, "", "")
+
+
+def test_a_value_may_look_like_an_option():
+    shell = Shell()
+    shell.run("resource param web set page -x")
+    shell.run("constraint colocation add web with cache -INFINITY")
+
+
+def test_is_active_fails_for_a_service_that_was_stopped():
+    shell = Shell()
+    shell.run("resource stop web")
+    with pytest.raises(Failed, match="web is not running"):
+        run_typed(shell.session, "systemctl is-active web")
+
+
+@pytest.mark.parametrize("word", ["alert", "tag", "acl"])
+def test_a_script_stops_at_a_statement_without_its_words(word: str, run, tmp_path):
+    (tmp_path / "script").write_text(f"configure\n{word}\n")
+    assert run("-f", str(tmp_path / "script"))[0] == 1
+
+
+def test_the_level_of_the_prompt_keeps_its_subject():
+    assert refusal("delete web", "node").correction == ""
 
 
 def test_a_command_without_a_counterpart_says_what_to_do_instead():
@@ -134,7 +219,7 @@ def test_a_command_without_a_counterpart_says_what_to_do_instead():
     ("level", "line", "correction"),
     [
         ("resource", "disable web", "resource stop web"),
-        ("resource", "create x Dummy", "pcs resource create x Dummy"),
+        ("resource", "new x Dummy", "resource create x Dummy"),
         ("resource", "stpo web", "stop web"),
         ("node", "unstandby node1", "node online node1"),
         ("configure", "resource disable web", "resource stop web"),
@@ -161,9 +246,9 @@ def test_no_line_of_pcs_changes_anything_by_its_correction():
 
 
 def test_a_password_is_not_in_the_error_but_in_the_line_for_the_prompt():
-    error = refusal("resource update web password=sesame77")
+    error = refusal("resource param web password=sesame77")
     assert "sesame77" not in str(error)
-    assert error.correction == "resource param web set password sesame77"
+    assert error.correction == "resource update web password=sesame77"
 
 
 def test_a_line_that_runs_as_another_prints_no_password_even_in_a_pipe(run):

@@ -133,6 +133,11 @@ def _by_state(title: str, states: tuple[str, ...], found: Mapping[NodeId, tuple[
     return [title, *(" ".join((f" {state}:", *(name for name in found if state in found[name]))) for state in states)]
 
 
+def nothing(_job: Job) -> Shown:
+    """`resource relocate clear`: a relocation leaves no constraint behind here."""
+    return Shown("")
+
+
 def wait(job: Job) -> Asking:
     """`status wait [TIME]`: until the cluster has nothing to do."""
     limit_ms = parse_duration(job.words[0]) if job.words else 0
