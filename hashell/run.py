@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.configuration.gate.gate import Gate
 from hashell.errors import Failed, HashellError, Refused, report_of
-from hashell.grammar.bind import Call, Target, call_of
+from hashell.grammar.bind import WAIT, Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation, Table
 from hashell.session.options import Options
@@ -108,6 +108,8 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
         from hashell.grammar.helptext import command_help
 
         return Ran(command_help(wanted.command, session.options.width))
+    if WAIT in wanted.common and not wanted.command.changes:
+        session.progress.warn(f"{wanted.command.path} changes nothing, so {WAIT} has no effect")
     before = session.options
     session.options = _with(before, wanted.common)
     session.options.names_source = False  # Not for the lines that this command runs itself.
