@@ -103,6 +103,8 @@ def history_log(
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
+    if any(one.startswith("-") for one in ids):
+        raise Usage("An id cannot begin with '-'. For the newest entries, write --limit NUMBER.")
     window = window_of(session, since)
     wanted = frozenset(ids)
     entries = sorted((*all_entries(session), *_other_commands(session)), key=lambda e: e.version)

@@ -21,11 +21,12 @@ from hashell.compat.pcs.slots import fewest_words
 from hashell.compat.pcs.table import Row, find
 from hashell.errors import HashellError
 from hashell.grammar.bind import COMMON, DRY_RUN, PROGRAMS, Call, call_at, resolve
-from hashell.grammar.elsewhere import SUBJECTS, namesakes, same_as
+from hashell.grammar.elsewhere import SUBJECTS, VERBS, namesakes, same_as
 from hashell.grammar.mistake import BadLine, Mistake, render
 from hashell.grammar.registry import LEVELS, Command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import quote, split
+from hashell.language.parse import parse_text
 from hashelld.cib.diagnostic import nearest
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_command
@@ -39,14 +40,14 @@ _FORMATS: Final = ("-o", "--output", "--format", "--output-format")
 _OPTIONS: Final = {"-f": "--follow", "-fu": "--follow", "-n": "--limit", "--tail": "--lines", "-w": "--watch"}
 """Options of other programs, for the commands that have their counterpart."""
 _TOOLS: Final = {
-    "systemctl": "start stop restart reload status is-active enable disable cat edit list-units reset-failed",
-    "kubectl": "get describe logs edit delete apply drain cordon uncordon label rollout explain",
+    "systemctl": "start stop restart status is-active cat edit list-units reset-failed",
+    "kubectl": "get describe logs edit delete apply drain uncordon label rollout explain",
     "git": "log diff revert status",
 }
 """Programs whose name may come first, with those of their commands that mean the same here."""
 _NOUNS: Final = dict.fromkeys(("pod", "deployment"), "resource") | {name: name for name in SUBJECTS}
 _NAMES: Final = ("resource", "node", "nodes", "selection", "version")
-_OF_PCS: Final = frozenset({"add", "set", "delete", "remove", "rule", "prefers", "avoids", "then", "with"})
+_OF_PCS: Final = frozenset({"add", "set", "delete", "remove", "rule", "prefers", "avoids", "then", "with", *_LOOKING})
 """A constraint with one of these words is in the syntax of pcs, and not a statement."""
 _EVENTS: Final = {
     **dict.fromkeys(("down", "stop", "offline", "shutdown"), "--node-down"),
@@ -60,7 +61,15 @@ _PHRASES: Final = {
     "crm_mon -1": "status",
     "is-active NAME": "resource locate NAME --nodes",
     "enable --now": "resource start",
+    "systemctl enable --now": "resource start",
+    "systemctl disable --now": "resource stop",
+    "log --oneline": "history log",
+    "diff HEAD~1": "history diff -2 -1",
+    "revert HEAD": "undo -1",
+    "get all": "status",
+    "get events": "events",
     "rollout restart": "resource restart",
+    "rollout restart deployment": "resource restart",
     "apply -f": "apply",
     "resource cleanup --all": "resource cleanup",
     "resource relocate run": "failback",
@@ -72,7 +81,6 @@ _PHRASES: Final = {
 _BEFORE_SETTINGS: Final = {
     "resource param NAME": "resource update NAME",
     "resource meta NAME": "resource update NAME meta",
-    "resource op add NAME ACTION": "resource update NAME op ACTION",
     "resource defaults": "configure rsc_defaults",
     "resource defaults update": "configure rsc_defaults",
     "resource op defaults": "configure op_defaults",
@@ -211,6 +219,23 @@ def _has_unknown_name(call: Call, scope: Scope | None) -> bool:
     return False
 
 
+def _defines_nothing_new(call: Call, scope: Scope | None) -> bool:
+    """A definition binds any words. But `group delete apps` does not ask for a group with the name `delete`."""
+    command = call.command
+    name = str(call.arguments[0]).partition(" ")[0] if call.arguments else ""
+    if command.name == "create":
+        return scope is not None and name in {one.id for one in scope.cib().objects}
+    if command.level != "configure" or not command.takes_rest or name[:1] in ("", "-"):
+        return False
+    statements, _errors = parse_text(f"{command.name} {call.arguments[0]}")
+    return not statements or name in (*VERBS, *VERBS.values(), *_LOOKING)
+
+
+def _in_own_spelling(word: str, options: set[str]) -> str:
+    name, equals, value = word.partition("=")
+    return _OPTIONS[name] + equals + value if _OPTIONS.get(name) in options else word
+
+
 def _accepted(
     words: Words, level: str, scope: Scope | None, steps: int, *, only_reads: bool = False
 ) -> Correction | None:
@@ -219,12 +244,12 @@ def _accepted(
     try:
         command = resolve(line, split(line), "").command
         own = {f"--{one.name}" for one in command.options} if command else ()
-        line = " ".join(_OPTIONS[word] if _OPTIONS.get(word, "") in own else word for word in words)
+        line = " ".join(_in_own_spelling(word, own) for word in words)
         call = call_at(line, "", scope)
     except BadLine as bad:
         found = _mended(line, bad.mistakes, "", scope, steps) if all(one.missing for one in bad.mistakes) else None
         return found and Correction(_at_level(found.line, level, None), instead=found.instead)
-    if not isinstance(call, Call) or _has_unknown_name(call, scope):
+    if not isinstance(call, Call) or _has_unknown_name(call, scope) or _defines_nothing_new(call, scope):
         return None
     is_plain_read = call.command.path in _PLAIN_READS and not call.arguments and not call.options
     return Correction(_at_level(line, level, scope), only_reads or is_plain_read or not call.command.changes)
@@ -266,6 +291,8 @@ def _as_from_top(line: str, level: str) -> list[Words]:
     words = [line[one.start : one.end] for one in found]
     if words[:1] in (["systemctl"], ["journalctl"]):
         words = [word.removesuffix(".service").removeprefix("--unit=") for word in words if word != "-u"]
+    if words[1:] and words[0] in _TOOLS["kubectl"].split() and words[-1].partition("/")[0] in _NOUNS:
+        words[-1:] = filter(None, words[-1].split("/", 1))  # As in `delete pod/web`.
     if words[1:] and (words[0] in ("sudo", *PROGRAMS) or words[1] in _TOOLS.get(words[0], "").split()):
         return _as_from_top(" ".join(words[1:]), "")
     spellings = [[level, *words], words] if level and words[0] not in LEVELS else [words]
@@ -276,6 +303,10 @@ def _as_from_top(line: str, level: str) -> list[Words]:
             spellings.append([*path.split(), *words[target.used :]])
     if level and _names_command(line, level):  # `delete web` at the level of nodes is not about a resource.
         return spellings[-1:]
+    if level in SUBJECTS and words[0] in VERBS:
+        return spellings[:1]
+    if words[:1] == ["group"]:
+        spellings.append(["resource", *words])
     if words[1:] and words[0] not in LEVELS and (subject := _NOUNS.get(words[1].removesuffix("s"))):
         spellings.append([subject, words[0], *words[2:]])  # As in `delete node node3`, and `get pods`.
     return [*map(list, dict.fromkeys(map(tuple, spellings)))]
@@ -315,10 +346,10 @@ def _reading_forms(words: Words) -> Iterator[Words]:
 
 
 def _rephrased(words: Words) -> Iterator[Words]:
-    """The line with another beginning. In a phrase, a word in capitals stands for any word."""
+    """The line with another beginning. In a phrase, NAME stands for any word."""
     for phrase, own in (_PHRASES | _BEFORE_SETTINGS).items():
         typed, rest = dict(zip(phrase.split(), words, strict=False)), words[len(phrase.split()) :]
-        is_begun = all(one in typed and (one.isupper() or typed[one] == one) for one in phrase.split())
+        is_begun = all(one in typed and (one == "NAME" or typed[one] == one) for one in phrase.split())
         if is_begun and (phrase in _PHRASES or (rest and all("=" in one for one in rest))):
             removed = [f"-{one[:-1]}" if one.endswith("=") and own.startswith("configure") else one for one in rest]
             yield [*(typed.get(one, one) for one in own.split()), *removed]
@@ -336,6 +367,8 @@ def _other_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
             yield ["configure", "group", name, *members]
         case ["resource", "clone" | "promotable", name, *meta] if name in known and all("=" in one for one in meta):
             yield ["configure", words[1], f"{name}-clone", name, *(["meta", *meta] if meta else [])]
+        case ["resource", "op", "add", name, action, *settings] if action != "monitor":  # There can be two monitors.
+            yield ["resource", "update", name, "op", action, *settings]
         case ["resource", "describe", name] if name not in known:
             yield ["ra", "info", name]
         case ["property", "unset", *names] if names and not any(name.startswith("-") for name in names):

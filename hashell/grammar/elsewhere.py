@@ -9,7 +9,8 @@ from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of, summaries
 
 SUBJECTS: Final = {"resource": "status", "node": "show", "constraint": "delete", "stonith": "config"}
 """The levels that have one kind of thing, each with a command that knows their names."""
-_VERBS: Final = dict.fromkeys(("add", "new"), "create") | dict.fromkeys(("rm", "remove", "del"), "delete")
+VERBS: Final = dict.fromkeys(("add", "new"), "create") | dict.fromkeys(("rm", "remove", "del"), "delete")
+"""Other words for the verbs that all subjects have."""
 _SAME: Final[dict[str, tuple[str, ...]]] = {
     # The verbs that all subjects have.
     "create": ("resource create", "stonith create"),
@@ -33,13 +34,12 @@ _SAME: Final[dict[str, tuple[str, ...]]] = {
     "get": ("status", "resource status", "node show", "configure show"),
     "explain": ("resource why", "ra info"),
     "inspect": ("describe",),
-    **dict.fromkeys(("drain", "cordon"), ("node standby",)),
+    "drain": ("node standby",),
     "uncordon": ("node online",),
     # systemctl and git.
     **dict.fromkeys(("logs", "journalctl"), ("resource logs", "history node", "events")),
     "enable": ("resource start", "cluster enable"),
     "disable": ("resource stop", "cluster disable"),
-    "reload": ("resource restart",),
     "list-units": ("status",),
     "reset-failed": ("resource cleanup",),
     "cat": ("configure show",),
@@ -67,8 +67,13 @@ _RELATED: Final[dict[str, tuple[str, ...]]] = {
     "history detail": ("history log",),
     "history session": ("report",),
     "history setnodes": ("history node",),
-    # kubectl and systemctl.
-    "is-active": ("resource locate",),
+    # kubectl, systemctl and git.
+    "kubectl": ("status", "describe", "resource update", "node standby"),
+    "systemctl": ("status", "resource start", "resource stop", "resource restart"),
+    "git": ("history log", "history diff", "undo", "configure rollback"),
+    "cordon": ("node standby",),
+    "reload": ("resource restart",),
+    "is-active": ("resource locate --nodes",),
     "resources": ("resource status",),
     "nodes": ("node show",),
     "label": ("node attribute",),
@@ -97,7 +102,7 @@ def namesakes(word: str, level: str) -> list[str]:
 
 
 def _key(word: str, level: str) -> str:
-    verb = _VERBS.get(word, word)
+    verb = VERBS.get(word, word)
     return f"{level} {verb}" if f"{level} {verb}" in _OTHER_SHELLS else verb
 
 
@@ -130,6 +135,6 @@ def topic_hint(word: str) -> str:
 def hint(word: str, level: str) -> str:
     """A suggestion for a word that this level does not know; empty if no other level has it."""
     found = elsewhere(word, level)
-    if found and level in SUBJECTS and _key(word, level) not in _OTHER_SHELLS:
+    if found and level and (level in SUBJECTS or found == [word]) and _key(word, level) not in _OTHER_SHELLS:
         return f"see: help {level}"  # A command that only has the same name is about something else.
     return f"did you mean '{found[0]}'?" if len(found) == 1 else f"see: {', '.join(found)}" if found else ""

@@ -48,6 +48,13 @@ OFFERED = {
     "failover web node2": "resource move web node2",
     "sudo systemctl restart web.service": "resource restart web",
     "systemctl enable --now web": "resource start web",
+    "systemctl disable --now web": "resource stop web",
+    "group add site web": "configure group site web",
+    "group remove apps queue": "configure modgroup apps remove queue",
+    "group site web": "configure group site web",
+    "order list": "constraint order list",
+    "kubectl rollout restart deployment/web": "resource restart web",
+    "kubectl delete node/node3": "node delete node3",
     "resource relocate run web": "failback web",
     "node unstandby node1": "node online node1",
     "cluster standby node1": "node standby node1",
@@ -100,6 +107,8 @@ RUN = {
     "git log -n 5": "log --limit 5",
     "git diff": "configure diff",
     "git status": "status",
+    "kubectl get all": "status",
+    "kubectl get events": "events",
 }
 
 
@@ -142,12 +151,31 @@ def test_nothing_is_offered_if_it_cannot_be_told(line: str):
 
 
 @pytest.mark.parametrize(
+    "line",
+    ["group create site web", "group delete apps", "group show apps", "tag add web prod", "role list", "clone web",
+     "primitive list", "resource add web apps", "resource op add web monitor interval=5s", "systemctl reload web",
+     "systemctl disable web", "systemctl enable web", "cordon node2", "git revert HEAD~1", "diff web"],
+)  # fmt: skip
+def test_nothing_is_offered_that_does_another_job(line: str):
+    assert refusal(line).correction == ""
+
+
+@pytest.mark.parametrize(
     ("line", "hint"),
     [
         ("stonith off", "see: stonith disable, stonith fence"),
         ("stonith on", "see: help stonith"),
         ("resource new", "did you mean 'resource create'?"),
         ("rm d4", "resource delete"),
+        ("git blame web", "history log"),
+        ("git log -p", "history log"),
+        ("log -1", "--limit"),
+        ("systemctl status web --no-pager", "status"),
+        ("kubectl scale web --replicas=2", "resource update"),
+        ("is-active --quiet web", "resource locate --nodes"),
+        ("cordon node2", "node standby"),
+        ("maintenance web", "see: help maintenance"),
+        ("resource op add web monitor interval=5s", "Instead: configure monitor"),
         ("resource disable nothing", "Instead: resource stop ID"),
         ("resource move web node2 --master", "Instead: resource move ID NODE"),
     ],
@@ -207,8 +235,10 @@ def test_a_script_stops_at_a_statement_without_its_words(word: str, run, tmp_pat
     assert run("-f", str(tmp_path / "script"))[0] == 1
 
 
-def test_the_level_of_the_prompt_keeps_its_subject():
-    assert refusal("delete web", "node").correction == ""
+@pytest.mark.parametrize("level", ["node", "constraint", "stonith"])
+@pytest.mark.parametrize("verb", ["delete", "rm"])
+def test_the_level_of_the_prompt_keeps_its_subject(level: str, verb: str):
+    assert refusal(f"{verb} web", level).correction == ""
 
 
 def test_a_command_without_a_counterpart_says_what_to_do_instead():

@@ -10,7 +10,7 @@ import pytest
 from hashell.compat.corrections import _BEFORE_SETTINGS, _OPTIONS, _PHRASES, _PLAIN_READS, _TOOLS, Correction, explain
 from hashell.compat.pcs.table import rows
 from hashell.grammar.bind import Call, call_at
-from hashell.grammar.elsewhere import _OTHER_SHELLS, _VERBS, SUBJECTS
+from hashell.grammar.elsewhere import _OTHER_SHELLS, SUBJECTS, VERBS
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.registry import Command
 from hashell.session.session import Session
@@ -29,7 +29,7 @@ ANY = ("configure edit", "configure show", "describe")
 UNKNOWN = "nowhere"
 OPTIONS = ("-f", "-o wide", "--all", "--wait", "--dry-run")
 ARGUMENTS = ("", *NAMES, UNKNOWN, "web a=1", "node2 a=1", *OPTIONS[:3], *(f"web {one}" for one in OPTIONS))
-VERBS = sorted({*_VERBS, *(key.split()[-1] for key in _OTHER_SHELLS), "start", "stop", "fence", "set", "show", "off"})
+WORDS = sorted({*VERBS, *(key.split()[-1] for key in _OTHER_SHELLS), "start", "stop", "fence", "set", "show", "off"})
 MAKERS = {"resource create", "stonith create", "cluster add", "cib new", "apply"}
 """These take a new name, or that of a file."""
 FREE = {*MAKERS, "history log", "ra info", "configure graph", "options user"}
@@ -93,13 +93,13 @@ def check(beginnings: list[str], level: str = "", subject: str = "") -> None:
 @pytest.mark.release
 @pytest.mark.parametrize("level", ["", *SUBJECTS, "configure", "cluster"])
 def test_each_word_of_the_tables_at_each_level(level: str):
-    check(VERBS, level)
+    check(WORDS, level)
 
 
 @pytest.mark.gate
 @pytest.mark.parametrize("subject", SUBJECTS)
 def test_a_verb_after_a_level_stays_with_its_subject(subject: str):
-    check([f"{subject} {verb}" for verb in VERBS], subject=subject)
+    check([f"{subject} {verb}" for verb in WORDS], subject=subject)
 
 
 @pytest.mark.gate
