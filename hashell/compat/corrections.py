@@ -243,7 +243,7 @@ def _accepted(
     line = " ".join(words)
     try:
         command = resolve(line, split(line), "").command
-        own = {f"--{one.name}" for one in command.options} if command else ()
+        own = {f"--{one.name}" for one in command.options} if command else set()
         line = " ".join(_in_own_spelling(word, own) for word in words)
         call = call_at(line, "", scope)
     except BadLine as bad:
