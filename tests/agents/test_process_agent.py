@@ -12,6 +12,8 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -94,6 +96,19 @@ def lives(pid: int) -> bool:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "ZX"
     except OSError:
         return False
+
+
+def members_of(session: int, but: int = 0) -> list[int]:
+    found = []
+    for folder in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            if os.getsid(pid := int(folder.name)) == session and pid != but and lives(pid):
+                found.append(pid)
+    return found
+
+
+def is_over(session: int) -> bool:
+    return not members_of(session)
 
 
 def kill(pid: int) -> None:
@@ -301,15 +316,22 @@ def test_any_user_can_open_the_output_by_name(agent: Agent, user: str, before: s
     assert (agent.run("start"), agent.lines()) == (1, ["out", "err", "exited with status 1"])
 
 
+@pytest.mark.gate
 def test_a_program_goes_on_when_its_keeper_is_killed(agent: Agent):
-    pid = agent.start(command=f"sh -c '{ON_CUE}; seq 100000 && echo >written; exec {SLEEP}'")
-    first = agent.keeper()
-    kill(first)
-    (agent.folder / "cue").touch()
-    assert (agent.start(), agent.line_in("written")) == (pid, "")
-    second = agent.keeper()
-    assert (agent.start(), agent.keeper()) == (pid, second)
-    assert (agent.run("stop"), lives(pid), lives(second)) == (0, False, False)
+    """It needs no monitor for that, as in maintenance. The next monitor has the output kept again."""
+    talk = f"{ON_CUE}; rm cue; seq 100000; echo >written$round"
+    pid = agent.start(command=f"sh -c 'for round in 1 2 3; do {talk}; done; exec {SLEEP}'")
+    for number in (1, 2, 3):
+        keeper = agent.keeper()
+        wait_until(partial(members_of, keeper, but=keeper), LIMIT_S, "the keeper has its drain")
+        if number < 3:
+            kill(keeper)
+        (agent.folder / "cue").touch()
+        agent.line_in(f"written{number}")
+        assert (agent.start(), agent.keeper() == keeper) == (pid, number == 3)
+        if number < 3:
+            wait_until(partial(is_over, keeper), LIMIT_S, "the drain has ended")
+    assert (agent.run("stop"), lives(pid), members_of(keeper)) == (0, False, [])
     assert "".join(file.read_text() for file in sorted(agent.out.parent.iterdir())[::-1]).endswith("\n100000\n")
 
 
@@ -327,7 +349,7 @@ def test_a_stop_ends_a_keeper_whose_fifo_somebody_else_has(agent: Agent):
     keeper = agent.keeper()
     with agent.out.with_suffix(".fifo").open("w"):
         assert agent.run("stop") == 0
-        wait_until(lambda: not lives(keeper), LIMIT_S, "the keeper has ended")
+        wait_until(lambda: is_over(keeper), LIMIT_S, "the keeper has ended")
 
 
 @pytest.mark.gate
