@@ -1,4 +1,4 @@
-"""The finding about what is over: it names the gravest incident with its time and cause, and counts the rest.
+"""The findings about what is over: the newest and the gravest incident with time and cause, and a count of the rest.
 
 What has one cause counts once: the loss of a node, its fencing, and the outages that follow are one incident here.
 """
@@ -65,16 +65,29 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     events += [_Event(one, (one,), 0, outages=(one,)) for one in outages if one.id not in explained]
     if not events:
         return
-    gravest = max(events, key=_gravity)
-    head, words = _told(facts, gravest, outages)
-    more = sum(one.often for one in events) - gravest.often
+    gravest, newest = max(events, key=_gravity), max(events, key=lambda one: one.lead.at_ms)
+    if newest.lead.at_ms > _ended_ms(gravest) and not newest.is_shown_elsewhere:
+        events = [one for one in events if one is not newest]
+        yield _finding(facts, newest, [newest], outages, "")
+    yield _finding(facts, gravest, events, outages, f". See {_LOOK}, then")
+
+
+def _finding(facts: Facts, told: _Event, events: Sequence[_Event], outages: Sequence[Incident], look: str) -> Finding:
+    """It tells one of the events, and counts the others."""
+    head, words = _told(facts, told, outages)
+    more = sum(one.often for one in events) - told.often
     rest = f"; and {counted(more, 'more incident')}" if more else ""
-    command, look = "acknowledge", f". See {_LOOK}, then"
+    command = "acknowledge"
     room = max(_BRIEF_CHARACTERS - len(head + rest + look), _BRIEF_CHARACTERS // 4)
     text, brief = (f"{head}{f' ({one})' if one else ''}{rest}" for one in (words, cut_inside(words, Theme(width=room))))
     summary = Summary(brief + look, command=command)
     advice, causes = f"see {_LOOK}", _causes(facts, events)
-    yield Finding(NOTE, "earlier", "EARLIER", text, command=command, advice=advice, causes=causes, summary=summary)
+    return Finding(NOTE, "earlier", "EARLIER", text, command=command, advice=advice, causes=causes, summary=summary)
+
+
+def _ended_ms(event: _Event) -> int:
+    """What began before this time may be a part of the same trouble."""
+    return max(max(one.at_ms, one.ended_ms) for one in (*event.parts, *event.outages))
 
 
 def _over(facts: Facts) -> list[Incident]:

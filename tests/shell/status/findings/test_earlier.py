@@ -128,14 +128,6 @@ TOLD = {
         (incident(OUTAGE, 600, 240, resource="web", reason="there was no DC"),),
         f"web was down for 4 min {at(600)} (there was no DC)",
     ),
-    "a long outage is graver than a fencing": (
-        (*LOSS, failure(9_000, for_s=7_200), incident(OUTAGE, 9_000, 7_200, resource="web")),
-        f"web crashed on node2 {at(9_000)}, and was down for 2 h ({MEMORY}); and 1 more incident",
-    ),
-    "many crashes do not displace a fencing": (
-        (*LOSS, *(failure(ago_s, "queue") for ago_s in range(10, 250, 2))),
-        f"node2 was lost {at(300)}, was fenced and came back after 2 min; and 120 more incidents",
-    ),
 }
 
 
@@ -144,6 +136,31 @@ def test_the_gravest_incident_is_named_and_the_rest_is_counted(incidents: tuple[
     session = with_incidents(*incidents)
     assert [one.text for one in found(session, "EARLIER")] == [text]
     assert told(session, "EARLIER") == f"EARLIER {text}. See history events --since 24h, then → acknowledge"
+
+
+TWO_TOLD = {
+    "a long outage is graver than a fencing": (
+        (*LOSS, failure(9_000, for_s=7_200), incident(OUTAGE, 9_000, 7_200, resource="web")),
+        f"node2 was lost {at(300)}, was fenced and came back after 2 min",
+        f"web crashed on node2 {at(9_000)}, and was down for 2 h ({MEMORY})",
+    ),
+    "many crashes do not displace a fencing": (
+        (*LOSS, *(failure(ago_s, "queue") for ago_s in range(10, 250, 2))),
+        f"queue crashed 120 times, last on node2 {at(10)} ({MEMORY})",
+        f"node2 was lost {at(300)}, was fenced and came back after 2 min",
+    ),
+    "an old failed start does not hide a crash": (
+        (failure(9_000, "web", "start", reason=TYPO), failure(900), failure(10, "queue", reason="killed by SIGKILL")),
+        f"queue crashed on node2 {at(10)} (killed by SIGKILL)",
+        f"web did not start on node2 {at(9_000)} ({TYPO}); and 1 more incident",
+    ),
+}
+
+
+@pytest.mark.parametrize(("incidents", "newest", "gravest"), TWO_TOLD.values(), ids=TWO_TOLD)
+def test_the_newest_incident_is_named_too(incidents: tuple[Incident, ...], newest: str, gravest: str) -> None:
+    text = f"EARLIER {newest} → acknowledge EARLIER {gravest}. See history events --since 24h, then → acknowledge"
+    assert told(with_incidents(*incidents), "EARLIER") == text
 
 
 def calls_for(count: int) -> int:
@@ -169,7 +186,7 @@ OF_NAME = {
     "idle": "",
     "node1": f"web crashed on node1 {at(900)} ({MEMORY})",
     "node2": f"node2 was lost {at(300)}, was fenced and came back after 2 min",
-    "queue db": f"db was down for 2.0 s {at(900)} (it needs web); and 1 more incident",
+    "queue db": f"queue crashed on node3 {at(302)} ({MEMORY}) | db was down for 2.0 s {at(900)} (it needs web)",
 }
 
 
@@ -184,7 +201,7 @@ def test_the_status_of_a_name_tells_its_own_incidents(names: str) -> None:
     )
     shown = run_line(session, f"status {names}").outcome
     assert isinstance(shown, StatusReport)
-    assert "".join(one.text for one in shown.findings if one.label == "EARLIER") == OF_NAME[names]
+    assert " | ".join(one.text for one in shown.findings if one.label == "EARLIER") == OF_NAME[names]
 
 
 def test_a_long_cause_keeps_its_beginning_and_its_end_in_three_lines() -> None:
