@@ -402,3 +402,14 @@ def test_the_stop_succeeds_if_somebody_has_deleted_the_files_of_the_keeper(agent
     for file in agent.out.parent.iterdir():
         file.unlink()
     assert (agent.start(), agent.run("stop"), lives(pid)) == (pid, 0, False)
+
+
+def test_a_program_goes_on_while_its_output_cannot_be_written(agent: Agent):
+    """A FIFO without a reader blocks the keeper's writes, as a file system does that is frozen for a backup."""
+    pid = agent.start(command=f"sh -c '{ON_CUE}; seq 500000; echo >written; exec {SLEEP}'")
+    agent.line_in("Process/rsc:0.out")
+    agent.out.unlink()
+    os.mkfifo(agent.out)
+    (agent.folder / "cue").touch()
+    agent.line_in("written")
+    assert (agent.run("stop"), lives(pid)) == (0, False)
