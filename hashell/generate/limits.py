@@ -59,6 +59,7 @@ _STEPS: Final = {
 }
 
 _KEEPALIVED: Final = "hashell.migration.keepalived"
+_LOGS: Final = "hashelld.core.requests.service_logs"
 _NO_IMPORT: Final = "The import is refused."
 
 TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
@@ -140,6 +141,14 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "It is refused.", Unit.CHARACTERS),
         Limit("hashelld.core.attributes.own.ATTRIBUTES_BYTES_MAX", "Transient attributes of all nodes",
               "Each node has an equal share, and refuses what goes past it.", Unit.BYTES),
+    ),
+    "`resource logs`": (
+        Limit("hashelld.wire.client.PRINTED_LINES_MAX", "Lines of one read",
+              "`--lines` is refused. `--follow` skips the oldest, and says so."),
+        Limit(f"{_LOGS}.READ_BYTES_MAX", "Text of one read", "The oldest lines are skipped, and a note says so.",
+              Unit.BYTES),
+        Limit(f"{_LOGS}.LINE_LENGTH_MAX", "A line", "It is cut.", Unit.CHARACTERS),
+        Limit(f"{_LOGS}.READS_MAX", "Resources that a node reads at once", "The next waits for up to 3 s."),
     ),
     "Tickets": (
         Limit("hashelld.core.tickets.changes.TICKETS_MAX", "Tickets with a state", "The next is refused."),

@@ -33,7 +33,7 @@ SPELLINGS: Final[dict[str, dict[str, str]]] = {
     "ra providers": _implied("ocf"),
     "resource ban": _implied("forever force"),
     "resource cleanup": _implied("force"),
-    "resource logs": {"-f": "--follow", "-n": "--lines"},
+    "resource logs": {"-f": "--follow", "-n": "--lines", "--tail": "--lines"},
     "resource move": {"forever": "--keep"},
     "resource refresh": _implied("force"),
     "script list": _implied("all"),

@@ -140,7 +140,7 @@ class Node:
             self._conclude(now, is_calm=isinstance(event, Woken) and self._is_at_rest())
         if self.state.is_writing:
             self.state.write_times.on_writing(now)
-        return self.state.take()
+        return [*self.requests.service_logs.give_way(), *self.state.take()]
 
     def is_in_maintenance(self) -> bool:
         """Is this node in maintenance, or the whole cluster?"""
@@ -372,8 +372,8 @@ class Node:
             self._on_lrm(now, [*machines.lrm.disks.on_agent_ended(now, event)])
         elif machines.lrm.journals.owns(event.run):
             self._on_lrm(now, [*machines.lrm.journals.on_agent_ended(event)])
-        elif event.run in self.requests.reads:
-            self.requests.on_read_ended(event)
+        elif self.requests.service_logs.owns(event.run):
+            self.requests.service_logs.on_agent_ended(event)
         elif machines.held.owns(event.run):
             machines.held.on_agent_ended(now, event)
         elif machines.fencer.owns(event.run):

@@ -24,6 +24,7 @@ from hashelld.io.addresses import overlooked
 from hashelld.io.agents.hanging import Hanging, changed_by
 from hashelld.io.agents.journal import Journal, members, signal_group
 from hashelld.io.agents.launching import Launch, Launcher
+from hashelld.io.agents.masking import Masking
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.secrets import Secrets
@@ -136,6 +137,7 @@ class Processes:
         self._waiting = Waiting(room)
         self._journal = journal
         self._secrets = Secrets(SECRETS_DIR) if secrets is None else secrets
+        self._masking = Masking(self._secrets.nodes)
         self._grace_ms = grace_ms
         self._probed_ms: Millis = 0
         calls = Calls(self._ring)
@@ -283,6 +285,8 @@ class Processes:
         dues = self._survivors.deadlines()
         if moments:
             dues.append(min(moments)[0])
+        if (masking_ms := self._masking.deadline()) is not None:
+            dues.append(masking_ms)
         return min(dues, default=None)
 
     def on_time(self, now: Millis, pause_ms: Millis = 0) -> None:
@@ -301,6 +305,8 @@ class Processes:
         self._resume_held(now)
         for proven in self._survivors.take(now):
             self._give_up(proven)
+        if (masked := self._masking.on_time(now)) is not None:
+            self._give_up(masked)
         self._give_up_overdue(now)
         # The timeout of an agent that has ended is dropped early, or it would wake the loop.
         while self._deadlines and (self._deadlines[0][0] <= now or self._deadlines[0][1] not in self._runs):
@@ -395,6 +401,9 @@ class Processes:
             self._held.add(run.effect.run)
             return None
         self._forget(run.effect.run)
+        if run.effect.urgency is Urgency.LOGS:
+            self._masking.begin(replace(ended, stderr=run.outputs[1].text), run.resolved)
+            return None
         if run.effect.proof is None and run.effect.mount is None and not run.effect.address:
             return ended
         self._survivors.begin(now, run.effect, ended, self._due_ms(run) - now)
@@ -407,11 +416,12 @@ class Processes:
                 self._read(output)
         self._release(run)
         stdout, stderr = run.outputs
+        said = "" if run.effect.urgency is Urgency.LOGS else stderr.text  # That goes through `Masking`.
         return AgentEnded(
             run=run.effect.run,
             rc=rc,
             stdout=run.resolved.without_secrets(stdout.text, self._secrets.nodes, is_data=rc == 0),
-            stderr=run.resolved.without_secrets(stderr.text, self._secrets.nodes),
+            stderr=run.resolved.without_secrets(said, self._secrets.nodes),
             duration_ms=now - run.begun_ms,
             server=run.server,
             mount=run.mount,

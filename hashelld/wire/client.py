@@ -194,6 +194,8 @@ class GetLog(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-log"):
     """The node on which they said it; by default this one."""
     after: tuple[str, ...] | None = None
     """Instead: what its service has printed since these `LogIs.mark`, of which the first is that of `node`."""
+    has_ended: bool = False
+    """The service runs on no node, so its last line is complete even without a newline."""
 
 
 class Isolate(msgspec.Struct, frozen=True, tag="isolate"):

@@ -6,20 +6,28 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 import hashelld
+from hashelld.core.effects import RunAgent, Urgency
+from hashelld.core.requests.service_logs import READ_BYTES_MAX
+from hashelld.io.agents.journal import Journal
+from hashelld.io.clock import Clock
+from hashelld.io.process import Processes
+from tests.labs.waiting import wait_until
 
 
 READER = Path(hashelld.__file__).parent / "agents" / "ocf" / "hashell" / "_printed"
 
 
-def run(file: Path, *marks: str, limit: int = 2_000, user: str = "") -> subprocess.CompletedProcess[bytes]:
+def run(file: Path, *marks: str, limit: int = 2_000, user: str = "", **more: str) -> subprocess.CompletedProcess[bytes]:
     variables = {"OCF_RESKEY_logfile": str(file), "OCF_RESKEY_user": user, "HASHELL_AFTER": " ".join(marks)}
-    words = (sys.executable, "-I", "-S", str(READER), str(limit))
-    return subprocess.run(words, env=variables, capture_output=True, check=False, timeout=60)
+    words = (sys.executable, "-I", "-S", str(READER), str(limit), str(READ_BYTES_MAX))
+    return subprocess.run(words, env=variables | more, capture_output=True, check=False, timeout=60)
 
 
 class Follower:
@@ -57,6 +65,36 @@ def test_each_whole_line_comes_once_also_across_a_rotation(log: Follower):
     assert (log.read(), log.has_skipped) == (b"dd\ne\n", False)
     assert (log.read(), log.has_skipped) == (b"", False)
     assert Follower(log.file).read(limit=3) == b"cc\ndd\ne\n"
+
+
+def test_the_last_line_of_a_program_that_has_ended_needs_no_newline(log: Follower):
+    log.append(b"a\nout of mem")
+    assert log.read() == b"a\n"
+    ended = run(log.file, *log.marks, HASHELL_ENDED="yes")
+    assert ended.stderr == b"out of mem\n"
+    log.append(b"again\n")
+    assert run(log.file, *ended.stdout.decode().split()).stderr == b"again\n"
+
+
+def test_no_turn_of_the_loop_masks_more_than_a_small_part(tmp_path: Path):
+    line, long = "mysql curl wget lftp mongo -a -b " * 30, f"{'x' * 3_000} Zq9hush"
+    (tmp_path / "text").write_text(f"{line}password=hunter22\n" * 50 + f"{long}\nZq9hush-hush\n")
+    argv, variables = ("/bin/sh", "-c", f"cat {tmp_path}/text >&2"), {"OCF_RESKEY_password": "Zq9hush-hush"}
+    reader = RunAgent(run=1, argv=argv, environment=variables, timeout_ms=600_000, urgency=Urgency.LOGS)
+    clock, turns_s = Clock(), []
+    with closing(Journal(str(tmp_path), clock)) as journal, closing(Processes(journal)) as processes:
+
+        def turn() -> list:
+            began_s, now = time.thread_time(), clock.now()
+            processes.on_time(now)
+            ended = processes.on_ready(now)
+            turns_s.append(time.thread_time() - began_s)
+            return ended
+
+        assert processes.spawn(clock.now(), reader) is None
+        (ended,) = wait_until(turn, 120, "the reader ends", 0.002)
+    assert max(turns_s) < sum(turns_s) / 2
+    assert (ended.stderr.count("\n"), "hunter22" in ended.stderr, "Zq9" in ended.stderr) == (52, False, False)
 
 
 def test_a_file_that_was_rotated_twice_has_a_gap(log: Follower):

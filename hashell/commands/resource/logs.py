@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 import sys
 from collections.abc import Iterator
-from typing import Annotated, Final
+from typing import Annotated, Final, NamedTuple
 
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, flag, number
@@ -17,15 +17,24 @@ from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.views.render import show
 from hashelld.agents.ocf import PROCESS
+from hashelld.cib.document import Cib
 from hashelld.cib.resources import clone_of, effective_agent, members_of
 from hashelld.model.agents.units import may_be_unit, unit_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.incident import FAILURE
-from hashelld.wire.client import PRINTED_LINES_MAX, GetLog, LogIs
+from hashelld.wire.client import PRINTED_LINES_MAX, GetLog, LogIs, StatusIs
 from hashelld.wire.features import SERVICE_LOGS
 
 
 _RECENT_MS: Final = 600_000
+"""For so long, a failure on another node is pointed out."""
+_PAUSE_S: Final = 0.5
+_ANSWER_MS: Final = 8_000
+"""Longer than a node's reader may take."""
+_BUSY_TRIES_MAX: Final = 40
+_BUSY_PAUSE_S: Final = 0.07
+_BEGINNING: Final = "-"
+"""The mark before the first line."""
 Follow = Annotated[bool, flag("or -f: go on with new lines until Ctrl-C, also after a move")]
 Lines = Annotated[int, number("or -n: show only this many of the last lines (default: 20)", 10, 50, 500)]
 
@@ -40,120 +49,209 @@ def resource_logs(
     """
     if not 0 <= lines <= PRINTED_LINES_MAX:
         raise Usage(f"--lines takes a number from 0 to {PRINTED_LINES_MAX}.")
-    reader = _Reader(session, resource, node)
+    cib = session.applied().cib
+    names, advice = _programs(cib, resource), _advice(cib, resource)
     if not session.client.has_cluster or session.client.software != "hashelld":
-        raise Refused(f"Only a running cluster of hashelld tells what {resource} prints. {reader.advice}")
-    if not reader.names:
-        reader.notes.append(f"{resource} is no unit or Process, so only its agent's last words are known.")
+        raise Refused(f"Only a running cluster of hashelld tells what {resource} prints. {advice}")
+    has_many_nodes = not names or clone_of(cib, names[0]) is not None
+    output = _Output(as_json=session.options.json, names_nodes=has_many_nodes, names_resources=len(names) != 1)
+    if not names:
+        why = f"{resource} is no unit or Process, so only its agent's last words are known."
         if follow:
-            raise Refused(f"{reader.notes[0]} To see them: resource logs {resource}")
+            raise Refused(f"{why} To see them: resource logs {resource}")
         said = [(one.node, one.resource, line) for one in agent_words(session, resource, node) for line in one.lines]
-        reader.rows = said[max(0, len(said) - lines) :]
-    for name in reader.names:
-        reader.read_last(name, lines)
+        output.rows, output.notes = said[max(0, len(said) - lines) :], [why]
+        return output.take()
+    logs = _Logs(session, node, output, _Reader(session, output, advice))
+    for name in names:
+        logs.read_last(name, lines)
     if not follow:
-        return reader.take()
+        return output.take()
     try:
-        for _ in reader.follow():
-            if reader.rows or reader.notes:
-                show(reader.take(), sys.stdout, as_json=session.options.json)
+        for _ in logs.follow(names):
+            if output.rows or output.notes:
+                show(output.take(), sys.stdout, as_json=session.options.json)
     except KeyboardInterrupt:
         raise_if_ending()
     return Message(text="")
 
 
-class _Reader:
-    def __init__(self, session: Session, resource: str, node: NodeId | None) -> None:
-        self._session, self._node, cib = session, node, session.applied().cib
-        agents = {name: effective_agent(cib, cib.find(name)) for name in (resource, *members_of(cib, resource))}
-        self.names = [ResourceId(name) for name, one in agents.items() if may_be_unit(one) or one == PROCESS]
-        units = [f"-u {shlex.quote(unit_name(one.type))}" for one in agents.values() if one and may_be_unit(one)]
-        self.advice = f"On its node, run: journalctl {' '.join(units)}" if units else "Read its log file on its node."
-        self._names_nodes = not self.names or clone_of(cib, self.names[0]) is not None
+def _programs(cib: Cib, resource: str) -> list[ResourceId]:
+    """The units and Processes that a resource stands for."""
+    agents = {name: effective_agent(cib, cib.find(name)) for name in (resource, *members_of(cib, resource))}
+    return [ResourceId(name) for name, agent in agents.items() if may_be_unit(agent) or agent == PROCESS]
+
+
+def _advice(cib: Cib, resource: str) -> str:
+    """How to read the lines without hashelld."""
+    agents = (effective_agent(cib, cib.find(name)) for name in _programs(cib, resource))
+    units = [f"-u {shlex.quote(unit_name(agent.type))}" for agent in agents if agent and may_be_unit(agent)]
+    return f"On its node, run: journalctl {' '.join(units)}" if units else "Read its log file on its node."
+
+
+class _Source(NamedTuple):
+    node: NodeId
+    instance: ResourceId
+
+
+class _Activity(NamedTuple):
+    """Of two sources, that with the greater activity has the newer lines."""
+
+    is_running: bool = False
+    changed_ms: int = 0
+    """When it was last started, stopped or found failed."""
+
+
+def _activities(status: StatusIs, name: ResourceId, node: NodeId | None) -> dict[_Source, _Activity]:
+    """For each instance of a primitive, on this node or on all."""
+    found = {}
+    for view in (one for one in status.nodes if node in (None, one.node)):
+        own = [one for one in view.status.operations if without_number(one.resource) == name]
+        for instance in sorted({one.resource for one in own} or {name}):
+            times = (one.ended_ms for one in own if one.resource == instance and not one.is_probe)
+            found[_Source(view.node, instance)] = _Activity(instance in view.status.started, max(times, default=0))
+    return found
+
+
+class _Output:
+    """The lines and notes that are yet to be shown."""
+
+    def __init__(self, *, as_json: bool, names_nodes: bool, names_resources: bool) -> None:
+        self._as_json, self._names_resources = as_json, names_resources
+        self.names_nodes = names_nodes
         self.rows: list[tuple[NodeId, ResourceId, str]] = []
         self.notes: list[str] = []
-        self._marks: dict[object, str] = {}  # For each node and instance; and for each instance, of its last line.
-        self._idle: dict[object, tuple[bool, int] | None] = {}
-        self._told: dict[object, str] = {}
-        self._is_bad = False
+        self.is_bad = False
+        self._heading = ""
+
+    def head(self, heading: str) -> None:
+        """Say where the next lines come from, or why none come, unless that was said last."""
+        if heading and heading != self._heading:
+            self.notes.append(heading)
+        self._heading = heading
 
     def take(self) -> Outcome:
-        """The lines and notes since the last call."""
-        rows, notes, self.rows, self.notes = tuple(self.rows), tuple(self.notes), [], []
-        if self._session.options.json:
-            return Table(columns=("node", "resource", "text"), rows=rows, note="\n".join(notes), is_bad=self._is_bad)
-        form = ("{0}: " if self._names_nodes else "") + ("{2}" if len(self.names) == 1 else "{1}: {2}")
-        return Message(text="\n".join(form.format(*row) for row in rows), notes=notes, is_bad=self._is_bad)
+        """All that has been added since the last call."""
+        rows, notes = tuple(self.rows), tuple(self.notes)
+        self.rows, self.notes = [], []
+        if self._as_json:
+            return Table(columns=("node", "resource", "text"), rows=rows, note="\n".join(notes), is_bad=self.is_bad)
+        return Message(text="\n".join(self._line(*row) for row in rows), notes=notes, is_bad=self.is_bad)
+
+    def _line(self, node: NodeId, instance: ResourceId, text: str) -> str:
+        line = f"{instance}: {text}" if self._names_resources else text
+        return f"{node}: {line}" if self.names_nodes else line
+
+
+class _Reader:
+    """Asks nodes for lines, and keeps the marks at which it goes on."""
+
+    def __init__(self, session: Session, output: _Output, advice: str) -> None:
+        self._session, self._output, self._advice = session, output, advice
+        self.marks: dict[_Source, str] = {}
+        self._newest: dict[ResourceId, str] = {}
+        """The mark of the last line of each instance, from any node: nodes may share a logfile."""
+        self._troubles: dict[_Source, str] = {}
+
+    def read(self, source: _Source, limit: int) -> None:
+        """Show at most so many lines that follow the source's mark, or why that is not possible."""
+        is_first, output = source not in self.marks, self._output
+        answer = self._ask(source, limit)
+        if isinstance(answer, str):
+            output.is_bad = True
+            if answer != self._troubles.get(source):
+                output.notes.append(f"{source.instance} on {source.node} cannot be read: {answer}")
+            self._troubles[source] = answer
+            return
+        self._troubles.pop(source, None)
+        self.marks[source] = answer.mark
+        if answer.lines or is_first:
+            self._newest[source.instance] = answer.mark
+            output.head("" if output.names_nodes else f"On {source.node}:")
+        if answer.has_skipped:
+            output.notes.append(f"Some lines of {source.instance} on {source.node} were skipped.")
+        output.rows += [(source.node, source.instance, line) for line in answer.lines]
+
+    def mark_end(self, source: _Source) -> None:
+        """Leave out all that the source has now."""
+        if isinstance(answer := self._ask(source, 0), LogIs):
+            self.marks[source] = answer.mark
+
+    def _ask(self, source: _Source, limit: int) -> LogIs | str:
+        """The answer of the node, or why there is none."""
+        node, instance = source
+        status = self._session.status()
+        if node in status.lacked_by.get(SERVICE_LOGS, (node,)):
+            return f"hashelld is too old for that. {self._advice}"
+        after = (self.marks[source], self._newest.get(instance, "")) if source in self.marks else ()
+        running = (one for view in status.nodes for one in view.status.started)
+        has_ended = without_number(instance) not in map(without_number, running)
+        request, why = GetLog(limit, instance, node, after, has_ended), ""
+        for _ in range(_BUSY_TRIES_MAX):
+            try:
+                return self._session.expect(request, LogIs, timeout_ms=_ANSWER_MS)
+            except (Refused, TimedOut, Unreachable) as error:
+                code, why = error.problems[0].code, str(error).splitlines()[0]
+                if code in ("permission", "token"):
+                    raise
+            if code != "busy":
+                break
+            Clock(rest_s=_BUSY_PAUSE_S).rest()
+        return why
+
+
+class _Logs:
+    """Chooses the sources to read."""
+
+    def __init__(self, session: Session, node: NodeId | None, output: _Output, reader: _Reader) -> None:
+        self._session, self._node, self._output, self._reader = session, node, output, reader
+        self._followed: set[_Source] = set()
+        self._at_first: dict[_Source, _Activity] = {}
 
     def read_last(self, name: ResourceId, limit: int) -> None:
         """Read where it runs, or else where it ran last; if that is not known, on all nodes."""
-        states, status = self._states(name), self._session.status()
-        shown = [source for source, state in states.items() if state[0] or state == max(states.values())]
-        self._idle |= {source: None if source in shown else state for source, state in states.items()}
-        self._names_nodes |= len(shown) > 1
-        if not any(runs for runs, _ in states.values()):
-            self.notes.append(f"{name} does not run on {self._node or 'any node'}.")
-        for one in [one for one in status.incidents if one.kind == FAILURE and one.resource == name][-1:]:
-            if self._node is None and (one.node, name) not in shown and status.wall_ms - one.at_ms < _RECENT_MS:
-                self.notes.append(f"{name} has failed on {one.node}; to see why: resource logs {name} {one.node}")
+        found = _activities(self._session.status(), name, self._node)
+        newest = max(found.values(), default=_Activity())
+        shown = [source for source, activity in found.items() if activity.is_running or activity == newest]
+        self._at_first |= found
+        self._followed.update(shown)
+        self._output.names_nodes |= len(shown) > 1
+        if not newest.is_running:
+            self._output.notes.append(f"{name} does not run on {self._node or 'any node'}.")
+        if self._node is None:
+            self._point_to_failure(name, shown)
         for source in shown:
-            self._read(*source, limit, is_shown=True)
+            self._reader.read(source, limit)
 
-    def follow(self) -> Iterator[None]:
-        """Read wherever something has happened since the beginning, on an old node first. Elsewhere, note the end."""
+    def _point_to_failure(self, name: ResourceId, shown: list[_Source]) -> None:
+        status = self._session.status()
+        failures = [one for one in status.incidents if one.kind == FAILURE and one.resource == name]
+        if not failures or status.wall_ms - failures[-1].at_ms >= _RECENT_MS:
+            return
+        node = failures[-1].node
+        if (node, name) not in shown:
+            self._output.notes.append(f"{name} has failed on {node}; to see why: resource logs {name} {node}")
+
+    def follow(self, names: list[ResourceId]) -> Iterator[None]:
+        """Read wherever something has happened since the beginning, on an old node first. Yields after each read."""
         while True:
-            try:
-                states = {source: state for name in self.names for source, state in self._states(name).items()}
-            except (Unreachable, TimedOut):
-                states = {}
-                self._tell("place", "hashelld does not answer; waiting for it.")
+            found = self._look(names)
             yield
-            for source in sorted(states, key=states.__getitem__):
-                if states[source] != self._idle.get(source, (False, 0)):
-                    self._idle[source] = None
-                    self._marks.setdefault(source, "-")
-                    self._read(*source, PRINTED_LINES_MAX, is_shown=True)
-                elif source not in self._marks:
-                    self._read(*source, 0, is_shown=False)
+            for source in sorted(found, key=found.__getitem__):
+                if source in self._followed or found[source] != self._at_first.get(source, _Activity()):
+                    self._followed.add(source)
+                    self._reader.marks.setdefault(source, _BEGINNING)
+                    self._reader.read(source, PRINTED_LINES_MAX)
+                elif source not in self._reader.marks:
+                    self._reader.mark_end(source)
                 yield
-            Clock(rest_s=0.5).rest()
+            Clock(rest_s=_PAUSE_S).rest()
             self._session.forget()
 
-    def _states(self, name: ResourceId) -> dict[tuple[NodeId, ResourceId], tuple[bool, int]]:
-        """For each node and instance: whether it runs, and when it was last started, stopped or found failed."""
-        states = {}
-        for view in (one for one in self._session.status().nodes if self._node in (None, one.node)):
-            own = [one for one in view.status.operations if without_number(one.resource) == name]
-            for instance in sorted({one.resource for one in own} or {name}):
-                times = (one.ended_ms for one in own if one.resource == instance and not one.is_probe)
-                states[view.node, instance] = instance in view.status.started, max(times, default=0)
-        return states
-
-    def _read(self, node: NodeId, name: ResourceId, limit: int, *, is_shown: bool, tries: int = 40) -> None:
-        after = (self._marks[node, name], self._marks.get(name, "")) if (node, name) in self._marks else ()
+    def _look(self, names: list[ResourceId]) -> dict[_Source, _Activity]:
         try:
-            if node in self._session.status().lacked_by.get(SERVICE_LOGS, (node,)):
-                raise Refused(f"hashelld is too old for that. {self.advice}")  # noqa: TRY301 - told like a refusal
-            answer = self._session.expect(GetLog(limit, name, node, after), LogIs, timeout_ms=6_000)
-        except (Refused, TimedOut, Unreachable) as error:
-            if error.problems[0].code in ("permission", "token"):
-                raise
-            if error.problems[0].code == "busy" and tries:
-                Clock(rest_s=0.07).rest()
-                self._read(node, name, limit, is_shown=is_shown, tries=tries - 1)
-            elif is_shown:
-                self._is_bad = True
-                self._tell((node, name), f"{name} on {node} cannot be read: {str(error).splitlines()[0]}")
-            return
-        self._marks[node, name], self._told[node, name] = answer.mark, ""
-        if answer.lines or (is_shown and not after):
-            self._marks[name] = answer.mark
-            self._tell("place", "" if self._names_nodes else f"On {node}:")
-        if answer.has_skipped:
-            self.notes.append(f"Some lines of {name} on {node} were skipped.")
-        self.rows += [(node, name, line) for line in answer.lines]
-
-    def _tell(self, subject: object, note: str) -> None:
-        if note and self._told.get(subject) != note:
-            self.notes.append(note)
-        self._told[subject] = note
+            status = self._session.status()
+        except (Unreachable, TimedOut):
+            self._output.head("hashelld does not answer; waiting for it.")
+            return {}
+        return {source: one for name in names for source, one in _activities(status, name, self._node).items()}

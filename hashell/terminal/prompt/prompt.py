@@ -23,8 +23,9 @@ from prompt_toolkit.output import ColorDepth
 from prompt_toolkit.patch_stdout import patch_stdout
 
 from hashell.client.port import Client
-from hashell.errors import HashellError
+from hashell.errors import HashellError, Usage
 from hashell.files import typed_line
+from hashell.grammar.bind import Call, call_at
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
 from hashell.interrupts import raise_if_ending
@@ -181,6 +182,7 @@ class Prompt:
 
             found = remarks(f"{line} ", len(line) + 1, self._scope)
             self._session.options.width = min(self._theme().width, 80)
+            self._refuse_endless(step)
             ran = self._run_line(self._session, line)
             if step.file:
                 show_in_file(ran.outcome, step.file, as_json=ran.as_json, appends=step.appends)
@@ -204,6 +206,20 @@ class Prompt:
             tell("Interrupted. The cluster still carries out what it has already received.")
             return False
         return True
+
+    def _refuse_endless(self, step: Step) -> None:
+        """`|` and `>` get the outcome of a command. One that goes on until Ctrl-C would print past them."""
+        if not (step.program or step.file):
+            return
+        try:
+            call = call_at(step.command, self._session.level, None)
+        except HashellError:
+            return
+        if isinstance(call, Call) and (call.options.get("follow") or call.options.get("watch")):
+            raise Usage(
+                f"{call.command.path} goes on until Ctrl-C, so this prompt cannot pass its output on. "
+                f"For | and >, run it in your shell: hashell {call.command.path} ..."
+            )
 
     def _clear(self) -> None:
         if self._prompt is not None:

@@ -2,23 +2,19 @@
 
 from __future__ import annotations
 
-import sys
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hashelld.agents.kinds import Invocation, base_environment, tail
-from hashelld.agents.ocf import as_variables
 from hashelld.agents.shims.requests import Get, Set
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import effective_agent, parameters_of, parents_of
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.new_arbiters import refusal_before_dc
 from hashelld.core.dc.nodes.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
-from hashelld.core.effects import CutOff, RunAgent, TellLog, Urgency
-from hashelld.core.events import AgentEnded, ClientAsked
+from hashelld.core.effects import CutOff, TellLog
+from hashelld.core.events import ClientAsked
 from hashelld.core.fencing.failed_stops import forgive
 from hashelld.core.fencing.pills import AWAITED
 from hashelld.core.lrm.member import CONFIRMED, REFRESH
@@ -27,21 +23,17 @@ from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.forecasts import Forecasts
 from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.records import record_cleanup, write_records
+from hashelld.core.requests.service_logs import ServiceLogs
 from hashelld.core.requests.sizes import oversize
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
-from hashelld.model.agents.units import may_be_unit, unit_name
-from hashelld.model.controls import clean
 from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import DISTRUST
-from hashelld.model.resource import Primitive
 from hashelld.model.wording import counted
-from hashelld.policy.attributes import Attributes
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
     ISOLATION_MAX_MS,
     ISOLATION_MIN_MS,
-    PRINTED_LINES_MAX,
     Acknowledge,
     AgentAsk,
     AgentTold,
@@ -78,8 +70,6 @@ if TYPE_CHECKING:
     from hashelld.core.machines import Machines
 
 
-READS_MAX: Final = 3
-LINE_LENGTH_MAX: Final = 2_000
 _NO_QUORUM = Refused(
     "no-quorum", "there is no DC with a quorum: nothing was changed; 'hashell cluster health' shows what is missing"
 )
@@ -99,7 +89,7 @@ class Requests:
         self._transient = TransientCommands(machines)
         self._queries = Queries(machines)
         self._forecasts = Forecasts(machines)
-        self.reads: dict[int, tuple[Origin, ResourceId]] = {}
+        self.service_logs = ServiceLogs(machines)
         self._own_end: tuple[Author, FenceNode] | None = None
         """Who asked this node, as DC, to have itself fenced, and how."""
 
@@ -117,7 +107,7 @@ class Requests:
         if refused is not None:
             machines.clients.reply(event.client, event.ticket, refused)
         elif isinstance(event.request, GetLog):
-            self._tell_log(event, event.request)
+            self._tell_log(now, event, event.request)
         elif isinstance(event.request, MakeCommit):
             self._commit(now, event, event.request)
         elif not self._queries.holds(now, event):
@@ -130,60 +120,25 @@ class Requests:
         else:
             self._carry_out(now, replace(event, request=meant))
 
-    def _tell_log(self, event: ClientAsked, request: GetLog) -> None:
+    def _tell_log(self, now: Millis, event: ClientAsked, request: GetLog) -> None:
         machines = self._machines
         if request.resource is None:
             machines.state.emit(TellLog(event.client, event.ticket, request.limit))
         elif request.node is None or request.node == machines.state.node:
-            self._tell_words(Origin(event.ticket, event.client), request.resource, request)
+            self._tell_words(now, Origin(event.ticket, event.client), request.resource, request)
         elif machines.state.membership.is_heard(request.node):
             self._forward(event, request.node, request)
         else:
             refused = Refused("unknown-node", f"node '{request.node}' is not online")
             machines.clients.reply(event.client, event.ticket, refused)
 
-    def _tell_words(self, origin: Origin, resource: ResourceId, request: GetLog) -> None:
-        machines, cib = self._machines, self._machines.state.log.cib
-        found = cib.find(without_number(resource))
+    def _tell_words(self, now: Millis, origin: Origin, resource: ResourceId, request: GetLog) -> None:
+        machines = self._machines
         if request.after is None:
-            machines.clients.answer(origin, LogIs((), machines.lrm.last_words.of(primitives_of(cib, resource))))
-        elif not isinstance(found, Primitive):
-            machines.clients.answer(origin, Refused("unknown-resource", f"there is no primitive '{resource}'"))
-        elif len(self.reads) >= READS_MAX or any(name == found.id for _, name in self.reads.values()):
-            machines.clients.answer(origin, Refused("busy", "others are reading; try again"))
-        else:
-            self._begin_read(origin, resource, found, request)
-
-    def _begin_read(self, origin: Origin, resource: ResourceId, found: Primitive, request: GetLog) -> None:
-        """The reader of a service's output runs like its agent, so nothing waits for it and secrets are masked."""
-        state, record = self._machines.state, self._machines.lrm.started.record_of(resource)
-        cib, settings, run = state.log.cib, state.settings, self._machines.runs.take()
-        parameters = record.parameters if record else parameters_of(cib, found)
-        for parent in parents_of(cib, found.id):
-            parameters = Attributes(cib, 0).resolve(parent.params) | parameters
-        variables = base_environment(state.node, settings) | {f"OCF_RESKEY_{k}": v for k, v in parameters.items()}
-        variables |= {"OCF_RESOURCE_INSTANCE": resource, "HASHELL_AFTER": " ".join(request.after or ())}
-        if (agent := effective_agent(cib, found)) and may_be_unit(agent):
-            variables["HASHELL_UNIT"] = unit_name(agent.type)
-        else:
-            variables |= {"OCF_RESOURCE_PROVIDER": "hashell", "OCF_RESOURCE_TYPE": "Process"}
-        limit = min(request.limit, PRINTED_LINES_MAX)
-        argv = (sys.executable, "-I", "-S", f"{settings.own_ocf_root}/hashell/_printed", str(limit))
-        called = Invocation(argv=argv, environment=variables, parameters=as_variables(parameters), timeout_ms=5_000)
-        self.reads[run] = origin, found.id
-        state.emit(RunAgent.of(called, run, f"{found.id}-logs", Urgency.LOGS))
-
-    def on_read_ended(self, event: AgentEnded) -> None:
-        """Lines are cut only now, after their secrets are masked. A killed reader may have written half of one."""
-        origin, _ = self.reads.pop(event.run)
-        if event.rc != 0:
-            why = tail(event.stderr) if event.rc == 1 else event.error or "it took too long"
-            self._machines.clients.answer(origin, Refused("invalid", why))
-            return
-        lines = map(clean, event.stderr.split("\n")[:-1])
-        shown = tuple(line if len(line) <= LINE_LENGTH_MAX else f"{line[:LINE_LENGTH_MAX]} ..." for line in lines)
-        mark, _, skipped = event.stdout.strip().partition(" ")
-        self._machines.clients.answer(origin, LogIs(shown, mark=mark, has_skipped=bool(skipped)))
+            said = machines.lrm.last_words.of(primitives_of(machines.state.log.cib, resource))
+            machines.clients.answer(origin, LogIs((), said))
+        elif refused := self.service_logs.on_request(now, origin, resource, request):
+            machines.clients.answer(origin, refused)
 
     def answer_held(self, now: Millis) -> None:
         """Answer the queries that have waited for the DC's report, and a forecast that is ready."""
@@ -329,7 +284,7 @@ class Requests:
             is_own = request.node == self._machines.state.node
             self._machines.clients.answer(origin, self._set_attribute(now, author, request) if is_own else _ELSEWHERE)
         elif isinstance(request, GetLog) and request.resource is not None:
-            self._tell_words(origin, request.resource, request)
+            self._tell_words(now, origin, request.resource, request)
         elif dc is None:
             self._machines.clients.answer(origin, _NO_QUORUM)
         else:

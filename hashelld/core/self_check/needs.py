@@ -84,7 +84,7 @@ def basis_of(cib: Cib) -> str:
 def needs_of(question: Question) -> Needs:
     """The needs of everything that the node could be told to run, wherever the constraints put it now."""
     cib, settings = question.view.cib, question.settings
-    reader = _Reader(question.view)
+    reader = NodeParameters(question.view)
     runnable = sorted(_primitives(cib), key=lambda one: one[1].standard != "stonith")
     programs = {agent: program_need(agent, settings.node, settings) for agent in {agent for _, agent in runnable}}
     resolved: dict[str, Resolved] = {primitive.id: reader.resolve(primitive, agent) for primitive, agent in runnable}
@@ -112,7 +112,7 @@ def needs_of(question: Question) -> Needs:
     return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses, unique, services)
 
 
-class _Reader:
+class NodeParameters:
     """Resolves parameters as the policy engine does, without the instances and histories that a plan needs."""
 
     def __init__(self, view: ClusterView) -> None:
@@ -123,6 +123,7 @@ class _Reader:
         self._of_node = situation.nodes[0].attributes
 
     def resolve(self, primitive: Primitive, agent: Agent) -> Resolved:
+        """The parameters on the first node of the view."""
         cib = self._view.cib
         parameters = self._values(parameter_sets(cib, primitive), agent)
         for parent in parents_of(cib, primitive.id):
@@ -130,9 +131,11 @@ class _Reader:
         return Resolved(agent, parameters, interface_need(agent, parameters))
 
     def of_operations(self, primitive: Primitive, agent: Agent) -> list[Mapping[str, str]]:
+        """The parameters that single operations have."""
         return [self._values(one.params, agent) for one in self.attributes.operations(primitive) if one.params]
 
     def asked(self) -> frozenset[str]:
+        """The node attributes that rules have tested so far."""
         judged = self.attributes.judged
         tested = attributes_in((*judged, *self.attributes.rules.values()) if judged else ())
         return frozenset("site-name" if name == "#site-name" else name for name in tested)
