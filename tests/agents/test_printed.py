@@ -106,12 +106,12 @@ def test_a_file_that_was_rotated_twice_has_a_gap(log: Follower):
     assert (log.read(), log.has_skipped) == (b"3\n", True)
 
 
-def test_a_copy_of_a_truncated_file_is_not_repeated(log: Follower):
+def test_a_copy_of_a_truncated_file_goes_on_at_the_mark(log: Follower):
     log.append(b"old\n")
     log.read()
-    Path(f"{log.file}.1").write_bytes(b"old\n")
+    Path(f"{log.file}.1").write_bytes(b"old\nunseen\n")
     log.file.write_bytes(b"new\nnewer\n")
-    assert (log.read(), log.has_skipped) == (b"newer\n", True)
+    assert (log.read(), log.has_skipped) == (b"unseen\nnew\nnewer\n", False)
 
 
 def test_a_shared_file_goes_on_at_the_mark_of_the_other_node(log: Follower):

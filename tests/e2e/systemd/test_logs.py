@@ -29,6 +29,7 @@ def test_logs_follow_a_unit_to_the_other_node(lab: HashelldLab):
     lab.await_idle()
     last = lab.shell("node2", "resource", "logs", "talk", "-n", "500").ok()
     assert (last.err, "password=****** on\ufffd\n" in last.out) == ("On node1:\n", True)
+    assert lab.shell("node1", "resource", "logs", "talk", "node2").ok().out == ""
     line = """hashell resource logs talk -f -n 500 >/root/out 2>&1 &
     until grep -q 'On node1' /root/out; do sleep 0.1; done
     hashell --wait resource move talk node2 >/dev/null
