@@ -15,7 +15,7 @@ from hashelld.model.ids import LONG_AGO_MS, Millis
 from hashelld.model.secrecy.references import Told
 
 
-_PIECE_LENGTH: Final = 2_000
+_PIECE_LENGTH: Final = 1_000
 """A piece ends with the line in which it reaches this length."""
 _RESTS: Final = 3
 """After a piece, the loop is left alone for so many times its duration."""
