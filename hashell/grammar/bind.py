@@ -305,7 +305,11 @@ class _Binder:
 
     def _spelling(self, text: str) -> str | None:
         """hashell's word for a keyword of crmsh; None if it is none, or if it can be the next argument."""
-        spelled = SPELLINGS.get(self.command.path, {}).get(text)
+        spellings = SPELLINGS.get(self.command.path, {})
+        spelled = spellings.get(text)
+        name, value = (text[:2], text[2:]) if text[2:].isdigit() else text.partition("=")[::2]
+        if value and spellings.get(name, "").startswith("--") and name.startswith("-"):  # As in -n5 and --tail=5.
+            return f"{spellings[name]}={value}"
         if spelled is None or not self.rest or text.startswith("-"):
             return spelled
         kind = self.rest[0].kind

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import lru_cache
 from typing import Final
 
 import msgspec
@@ -17,7 +18,7 @@ from hashelld.agents.kinds import REASON_SHOWN_MAX, Invocation, tail
 from hashelld.agents.systemd_results import is_at_start_limit, properties_of
 from hashelld.agents.systemd_scripts import JOURNAL
 from hashelld.model.action import Action
-from hashelld.model.agents.telling_line import kept_lines
+from hashelld.model.agents.telling_line import each_once, kept_lines
 from hashelld.model.agents.units import unit_name
 from hashelld.model.history import ActionResult
 from hashelld.model.secrecy.texts import masked_text
@@ -32,6 +33,8 @@ _RECENT_MS: Final = 60_000
 _LATE_MS: Final = 2_000
 """journald dates a line when it reads it, which may be after the failure. This depends only on the machine's load."""
 _WARNING: Final = 4
+_JUDGED_LINES_MAX: Final = 200
+"""An error is looked for among so many of the last different lines. That takes time in the daemon's loop."""
 _NOISE: Final = re.compile(r'^.* HTTP/[\d.]+" \d{3}\b.*|\x1b\[[0-9;]*m', re.MULTILINE)
 """The lines of an access log, which would push out the cause, and colors."""
 _MESSAGE_FIELD: Final = re.compile(r'"(?i:msg|message|err|error|exception|reason)": ?"((?:[^"\\]|\\.)+)')
@@ -103,13 +106,15 @@ def lines_of(run: FailedRun, stdout: str) -> tuple[str, ...]:
     return last_messages("\n".join(entry.text for entry in _of_run(run, entries) if not entry.is_routine))
 
 
+@lru_cache(maxsize=1)  # A failover waits for it, and both the log and the last words ask.
 def last_messages(text: str) -> tuple[str, ...]:
     """The last messages in the output of a unit or program, oldest first, each once, and with passwords masked."""
-    lines = list(filter(tail, masked_text(_NOISE.sub("", text)).splitlines()))
+    written = filter(str.strip, masked_text(_NOISE.sub("", text)).splitlines())
+    lines = list(filter(tail, each_once(written)))
     if len(set(lines)) > TOLD_LINES_MAX:
         # The frames of a stack trace are indented, and would push out its message.
         lines = [line for line in lines if not line[0].isspace()] or lines
-    return kept_lines(map(_shortened, lines), TOLD_LINES_MAX)
+    return kept_lines(map(_shortened, lines[-_JUDGED_LINES_MAX:]), TOLD_LINES_MAX)
 
 
 def _shortened(line: str) -> str:

@@ -20,6 +20,6 @@ def test_a_file_says_what_to_type_instead(tmp_path: Path):
             cluster.run("resource logs web -n 2001")
 
 
-@pytest.mark.parametrize("option", ["-n 7", "--lines=7", "--tail 7"])
+@pytest.mark.parametrize("option", ["-n 7", "--lines=7", "--tail 7", "-n7", "--tail=7"])
 def test_the_number_of_lines_has_the_usual_spellings(option: str):
     assert call_at(f"resource logs web {option}", "", None).options == {"lines": 7}
