@@ -7,7 +7,7 @@ from typing import Annotated
 
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import flag
-from hashell.outcomes import Message, Outcome, Table
+from hashell.outcomes import Outcome, Table, Verbatim
 from hashell.session.session import Session
 from hashelld.model.secrecy.texts import masked_value
 
@@ -20,7 +20,7 @@ def show_values(session: Session, pairs: Iterable[tuple[str, str]], *, is_bare: 
     if not is_bare:
         return Table(columns=("name", "value"), rows=tuple(pairs))
     values = [value if session.options.shows_secrets else masked_value(name, value) for name, value in pairs]
-    return Message(text="\n".join(values), data={"values": values})
+    return Verbatim(text="\n".join(values), data={"values": values})
 
 
 def chosen(owner: str, what: str, given: Mapping[str, str], name: str | None) -> list[tuple[str, str]]:

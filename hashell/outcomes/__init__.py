@@ -40,6 +40,10 @@ class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     """What the cluster does because of the command, and what comes next. Without a terminal: to standard error."""
 
 
+class Verbatim(Message, frozen=True):
+    """A message whose text is not ours, such as a value or a log: a terminal gets its lines unbroken."""
+
+
 class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="table"):
     """A table of plain text."""
 

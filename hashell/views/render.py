@@ -26,6 +26,7 @@ from hashell.outcomes import (
     Simulation,
     StatusReport,
     Table,
+    Verbatim,
     Why,
 )
 from hashell.views.as_json import to_json
@@ -46,6 +47,7 @@ PROMPT_ROWS = 2
 
 _VIEWS: Final = {
     Message: ("hashell.views.tables", "render_said"),
+    Verbatim: ("hashell.views.tables", "render_said"),
     Table: ("hashell.views.tables", "render_table"),
     Incidents: ("hashell.views.tables", "render_incidents"),
     Listing: ("hashell.views.listings.listing", "render_listing"),

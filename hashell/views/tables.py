@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import Incidents, Message, Table
+from hashell.outcomes import Incidents, Message, Table, Verbatim
 from hashell.views.layout import Cell, columns, paragraph, table_width
 from hashell.views.listings.folding import folded_message
 from hashell.views.theme import Style, Theme
@@ -21,7 +21,7 @@ _TIMES: Final = frozenset({"when", "since", "changed", "last fenced"})
 def render_said(said: Message, theme: Theme) -> list[str]:
     """The lines of the message, which a terminal gets broken between words; then what the cluster does."""
     lines = said.text.replace("→", theme.mark("arrow")).split("\n") if said.text else []
-    if theme.is_terminal:
+    if theme.is_terminal and not isinstance(said, Verbatim):
         lines = [part for line in lines for part in folded_message(line, theme.width)]
     return [*lines, *(line for part in said.effect.splitlines() for line in paragraph(theme, part))]
 

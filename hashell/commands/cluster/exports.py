@@ -19,7 +19,7 @@ from hashell.migration.export.kinds import NEXT, WRITERS
 from hashell.migration.export.origin import File, Origin, read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, own_agents
 from hashell.migration.notices import Messages
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Message, Outcome, Verbatim
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.cib.procedures import without_records
@@ -88,7 +88,7 @@ def cluster_export(
     replaced = config_files.write_all(contents, replaces=session.options.force)  # A dry run only tells if it could not.
     if dry_run:
         shown = [{"path": file.path, "text": file.text, "new_secret": bool(file.new_secret)} for file in files]
-        return Message(text=_preview(files), data={**data, "files": shown}, warnings=messages.notices)
+        return Verbatim(text=_preview(files), data={**data, "files": shown}, warnings=messages.notices)
     text = "\n".join((f"Wrote into {out}:", *(f"  {file.path}" for file in files), "", NEXT[kind]))
     told = tuple(f"replaced {name}" for name in replaced)
     data["files"] = [{"path": file.path} for file in files]

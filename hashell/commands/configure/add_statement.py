@@ -48,13 +48,13 @@ def add(
     names = rest.split()
     if keyword in DEFAULT_SETS and all(name.startswith("-") and "=" not in name for name in names):
         return _taken_out(session, keyword, tuple(name[1:] for name in names))
-    text = f"{keyword} {rest}"
-    statements, found = parse_text(text)
+    typed = "resource create" if created else keyword  # Errors point into the line as it was typed.
+    statements, found = parse_text(f"{keyword.ljust(len(typed))} {rest}")
     force = session.options.force
     # In a script, an id that is defined twice is more likely a mistake than a correction.
     again = set() if session.options.is_script else redefined(session.draft.cib, statements, session.uncommitted_ids())
     base = _without(session, statements, again if mode is Mode.CREATE else set())
-    adds_monitors = bool(created) or typed_monitors.may_add(session, statements)
+    adds_monitors = bool(created and statements) or typed_monitors.may_add(session, statements)
     if adds_monitors:
         base, statements[0] = typed_monitors.making_room(session, base, statements[0])
     edits, more = lower(statements, base, mode, resolver(session), is_forced=force)
@@ -63,7 +63,7 @@ def add(
     # The modules for agents are loaded when the first one is asked.
     edits, spelled = respelled(base, edits, lambda agent: session.agents.metadata(agent))
     edits, left_out = _accepted(base, edits)
-    origin = Origin(text, tuple(statements))
+    origin = Origin(f"{typed} {rest}", tuple(statements))
     refuse((*found, *more), origin)
     added: typed_monitors.Added = {}
     if adds_monitors:

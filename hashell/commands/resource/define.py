@@ -10,17 +10,20 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import AgentName, Cascade, Kind, ResourceRef, group_candidates, resource_candidates, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.language.quoting import KEYWORDS, quote_value, quote_word
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.resources import members_of, with_members
 from hashelld.model.constraint import Colocation, Order
+from hashelld.model.options import operation_attribute
 from hashelld.model.resource import Group, Primitive
-from hashelld.model.wording import listed
+from hashelld.model.wording import listed, stated
 
 
 LEVEL: Final = "resource"
 _WRAPPERS: Final = ("clone", "promotable", "bundle")
+_OTHER_OPTIONS: Final = ("id", "depth", "OCF_CHECK_LEVEL")
 
 
 def words_of(path: str, meaning: str = "") -> Kind:
@@ -56,15 +59,25 @@ def resource_create(
     node of that group, after the other members.
     """
     from hashell.commands.configure.add_statement import add
-    from hashell.language.quoting import quote_value, quote_word
 
     if isinstance(session.cib().find(name), Primitive):
         raise Refused(f"{name} already exists. To change it: resource update {name} NAME=VALUE")
     if wrapper := next((one for one in settings if one in _WRAPPERS), ""):
         raise Refused(f"resource create makes no {wrapper}. Add both in one draft; see: help configure {wrapper}")
+    _refuse_parameter_after_op(settings)
     pairs = (one.partition("=") for one in settings)
     words = (f"{key}={quote_value(value)}" if equals else key for key, equals, value in pairs)
     return add(session, "primitive", " ".join((quote_word(name), agent, *words)), group=group, created=name)
+
+
+def _refuse_parameter_after_op(settings: tuple[str, ...]) -> None:
+    """The language would give it to that operation alone, and the start would silently go without it."""
+    section = ""
+    for key, equals, _value in (one.partition("=") for one in settings):
+        if not equals and key in KEYWORDS:
+            section = key
+        elif equals and section == "op" and not operation_attribute(key) and key not in _OTHER_OPTIONS:
+            raise Refused(f"{key} is no option of an operation. The parameters of the agent come before op.")
 
 
 @command(LEVEL, "update", examples=("resource update web port=8080 op monitor interval=30s",), in_web=True)
@@ -97,9 +110,14 @@ def resource_delete(
     said = configure_delete(session, *sorted(with_members(cib, named)), cascade=True)
     after = session.draft.cib
     others = (one for one in cib.objects if isinstance(one, Primitive | Order | Colocation) and one.id not in named)
-    lost = [one.id for one in others if after.find(one.id) != one]
-    groups = (one for one in after.resources if isinstance(one, Group))
-    lost += (one.id for one in groups if one.members != members_of(cib, one.id)[: len(one.members)])
-    if lost and not cascade and session.level != CONFIGURE:
-        session.intend(edits=difference(cib, after), question=f"This also deletes or changes {listed(lost)}. Go on?")
+    touched = [one.id for one in others if after.find(one.id) != one]
+    verb = "deletes or changes" if any(map(after.find, touched)) else "deletes"
+    told = [f"This also {verb} {listed(touched)}."] if touched else []
+    for group in (one for one in after.resources if isinstance(one, Group)):
+        before = members_of(cib, group.id)
+        if later := [new for new, old in zip(group.members, before, strict=False) if new != old]:
+            needed = listed((one for one in before if one not in group.members), "or")
+            told.append(f"{stated(later, 'is')} later in the group {group.id}, and may need {needed}.")
+    if told and not cascade and session.level != CONFIGURE:
+        session.intend(edits=difference(cib, after), question=f"{' '.join(told)} Go on?")
     return said

@@ -10,7 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.editing.checks.devices import check_devices
-from hashelld.cib.diagnostic import Diagnostic, Severity, resembling, suggest
+from hashelld.cib.diagnostic import Diagnostic, Severity, nearest, resembling, suggest
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
@@ -140,6 +140,11 @@ def _check_promotable(
             yield _diagnostic(Severity.OBJECTION, "not-promotable", message, clone, clone.child)
 
 
+def unit_like(agent: Agent) -> str:
+    """The agent of the unit that someone may mean who has typed its name alone."""
+    return f"systemd:{agent.type.removesuffix('.service')}"
+
+
 def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[str, ...]) -> Diagnostic:
     if str(agent) in names:
         message = f"{primitive.id}: the agent {agent} is installed, but its meta-data cannot be read"
@@ -150,7 +155,8 @@ def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[s
         return _diagnostic(
             Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead"
         )
-    hint = suggest(str(agent), names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
+    meant = unit_like(agent) if unit_like(agent) in names else str(agent)
+    hint = suggest(meant, names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
     message = f"{primitive.id}: the agent {agent} is not installed"
     return _diagnostic(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
 
@@ -294,7 +300,10 @@ def _check_operations(
         if advised and operation.name not in advised | implied:
             message = f"{primitive.id}: the agent does not support the operation '{operation.name}'"
             hint = suggest(operation.name, advised | implied)
-            yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, operation.name, hint)
+            # A mistyped monitor fails at each interval, and so restarts the resource again and again.
+            is_monitor = parse_duration(operation.option("interval") or "0") and nearest(operation.name, ("monitor",))
+            severity = Severity.OBJECTION if is_monitor else Severity.WARNING
+            yield _diagnostic(severity, "unknown-operation", message, primitive, operation.name, hint)
             continue
         wanted = _advised_timeout_ms(metadata, operation)
         written = operation.option("timeout")

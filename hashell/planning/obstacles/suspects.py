@@ -202,7 +202,7 @@ def _constraints(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Sus
             kind, is_against = "location", score < 0 or (score >= INFINITY and goal.node not in ("", one.node))
             text = f"The location {one.id} keeps {subject} {'off' if score < 0 else 'on'} {one.node}"
         if is_against:
-            command = f"configure {'show' if kind == RULE else 'delete'} {one.id}"
+            command = f"configure show {one.id}" if kind == RULE else f"constraint delete {one.id}"
             yield Suspect(Obstacle(kind, one.id, text, command), _without(one))
     for hold in (one for one in holds_in(cib) if one.clone in related):
         obstacle = Obstacle("held", hold.clone, hold.text, hold.command)

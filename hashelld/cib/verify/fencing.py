@@ -46,7 +46,7 @@ def check_fencing(verifier: Verifier) -> None:
         verifier.warning(asker, "watchdog-fencing", text, timeout, hint)
         return
     message = "fencing is enabled, but there is no fencing device: resources will not start"
-    hint = "add one with stonith create NAME AGENT, or set stonith-enabled=false and accept the risk"
+    hint = "add one with stonith create NAME AGENT, or accept the risk: configure property stonith-enabled=false"
     if parse_boolean(given := properties(cib).values.given(FENCING) or ""):
         verifier.objection(_origin(cib, FENCING)[0], "no-fencing-device", message, given, hint)
     elif primitives:

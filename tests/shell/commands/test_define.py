@@ -68,9 +68,16 @@ def test_a_script_that_forces_a_resource_into_a_file_gets_a_monitor(run):
         ("resource update web op monitor timeout 30s", "at least one option"),
         ("resource update apps priority=3", "resource update apps meta NAME=VALUE"),
         ("resource update dbs fake=3", "resource update dbs meta NAME=VALUE"),
-        ("resource delete apps", "also deletes or changes cache and queue"),
-        ("resource delete web", "also deletes or changes db-first"),
-        ("resource delete cache", "also deletes or changes apps"),
+        ("resource delete apps", "also deletes cache and queue"),
+        ("resource delete web", "also deletes db-first"),
+        ("resource delete cache", "queue is later in the group apps, and may need cache"),
+        ("resource create new nginx.service", "did you mean 'systemd:nginx'"),
+        ("resource create 1st ocf:test:Dummy", "not a valid resource id"),
+        ("resource create new ocf:test:Web port = 80", "resource create new ocf:test:Web port"),
+        ("resource create new ocf:test:Web op interval=5s", "resource create new ocf:test:Web op"),
+        ("resource create new ocf:test:Web port=1 port=2", "resource create new ocf:test:Web port=1"),
+        ("resource create new ocf:test:Web op monitor interval=5s port=81", "port is no option of an operation"),
+        ("resource update web op monitr interval=5s", "does not support the operation 'monitr'"),
         ("constraint location web prefers score=5 node1", "is not a node|no resource or node"),
         ("constraint order web then apps then dbs", "constraint order set"),
     ],
@@ -81,6 +88,45 @@ def test_a_refusal_changes_nothing_and_does_not_name_pcs(line: str, text: str):
         shell.run(line)
     assert "pcs" not in str(refusal.value)
     assert (shell.client.serial, shell.session.is_dirty) == (1, False)
+
+
+def test_an_error_points_into_the_line_as_it_was_typed():
+    with pytest.raises(Refused) as refusal:
+        Shell().run("resource create new ocf:test:Web prot=80 secret=hunter2")
+    line, marks = str(refusal.value).splitlines()[1:3]
+    assert "resource create new ocf:test:Web prot=80" in line
+    assert marks.index("^") == line.index("prot")
+    assert "hunter2" not in str(refusal.value)
+
+
+def test_a_question_does_not_call_deleted_what_only_changes():
+    shell = Shell(f"{WEB}primitive db ocf:test:Dummy\norder o Mandatory: web db apps\n")
+    with pytest.raises(Refused, match="This also deletes or changes o"):
+        shell.run("resource delete db")
+
+
+@pytest.mark.parametrize(
+    ("stored", "typed", "interval"),
+    [("role=Unpromoted", "", "11s"), ("", "role=Unpromoted", "11s"), ("", "role=Master", "10s")],
+)
+def test_an_update_finds_the_monitor_of_a_role_however_it_is_written(stored: str, typed: str, interval: str):
+    monitors = f"op monitor interval=10s role=Promoted op monitor interval=11s {stored}"
+    shell = Shell(f"{WEB}primitive db ocf:test:Dummy {monitors}\nclone dbs db meta promotable=true\n")
+    shell.run(f"resource update db op monitor timeout=50s {typed} --force")
+    timeouts = {one.option("interval"): one.option("timeout") for one in shell.client.cib.find("db").operations}
+    assert timeouts == {"10s": None, "11s": None, interval: "50s"}
+
+
+def test_a_location_that_prevents_a_move_is_deleted_with_the_verb_of_its_level():
+    shell = Shell(f"{WEB}location never apps -inf: node2\n")
+    planned = shell.run("resource move apps node2 --dry-run")
+    assert [one.command for one in planned.obstacles] == ["constraint delete never"]
+
+
+def test_the_last_fencing_device_names_the_command_that_lets_it_go():
+    shell = Shell(f"{WEB}primitive power stonith:fence_dummy\nproperty stonith-enabled=true\n")
+    with pytest.raises(Refused, match="configure property stonith-enabled=false"):
+        shell.run("resource delete power")
 
 
 @pytest.mark.parametrize("name", ["all", "'*'", "db-first", "node1"])

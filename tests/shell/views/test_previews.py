@@ -53,3 +53,10 @@ def test_a_long_list_of_moves_is_broken_between_words():
 )
 def test_what_users_copy_stays_whole(line):
     assert shown(Message(text=line)) == [line]
+
+
+@pytest.mark.parametrize("end", ["end.", "header: end"])
+def test_a_value_for_scripts_is_not_broken(end):
+    shell, value = Shell(), f"{'some words ' * 12}{end}"
+    shell.run(f"resource meta web set note '{value}'")
+    assert shown(shell.run("resource meta web show note --value")) == [value]

@@ -21,6 +21,8 @@ from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, T
 
 
 _WHOLE: Final = re.compile(r"-?\d+\Z")
+_ALIKE_ROLES: Final = ({"Started", "Unpromoted", "Slave"}, {"Promoted", "Master"})
+"""Monitors with the roles of one set watch the same instances."""
 
 
 def with_values(sets: tuple[AttributeSet, ...], values: Mapping[str, str]) -> tuple[AttributeSet, ...]:
@@ -98,7 +100,7 @@ def _operations(job: Job, primitive: Primitive, typed: list[Options]) -> tuple[O
     """The operations; each typed one takes the place of the first of its name (and of its role, if it has one)."""
     operations = list(primitive.operations)
     for one in typed:
-        at = _place(operations, one)
+        at = _place(operations, one, is_own=job.is_own)
         others = [other for i, other in enumerate(operations) if i != at]
         taken = [actions.id_of(primitive.id, other) for other in others]
         made = actions.operation(primitive.id, one, taken)
@@ -118,11 +120,14 @@ def _merged(old: Operation, typed: Options) -> Operation:
     return replace(old, options=made.options, params=with_values(old.params, level))
 
 
-def _place(operations: list[Operation], wanted: Options) -> int | None:
+def _place(operations: list[Operation], wanted: Options, *, is_own: bool) -> int | None:
     same = [at for at, one in enumerate(operations) if one.name == wanted["name"]]
     if wanted["name"] == MONITOR:
         role = wanted.get("role", "Started")
-        same = [at for at in same if (operations[at].option("role") or "Started") == role]
+        roles = {at: operations[at].option("role") or "Started" for at in same}
+        same = [at for at in same if roles[at] == role]
+        if is_own and not same:
+            same = [at for at in roles if any({role, roles[at]} <= alike for alike in _ALIKE_ROLES)]
     return same[0] if same else None
 
 
