@@ -10,7 +10,7 @@ from functools import cache
 from hashell.client.demo_agents import pretended_metadata
 from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
-from hashell.editing.checks.agents import MetadataOf, short_stop_hint, unit_like, verify_agents
+from hashell.editing.checks.agents import MetadataOf, short_stop_hint, verify_agents
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.diagnostic import Diagnostic, Severity
@@ -43,9 +43,7 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
         return session.agents.metadata(agent) or _pretended(session, agent) or _without_metadata(agent, types_of)
 
     def installed() -> Iterator[str]:
-        units = {unit_like(agent) for agent in asked if agent is not None and agent.standard == "ocf"}
-        names = (name for name, _title in session.agents.offered())
-        yield from (name for name in names if name.partition(":")[0] in DESCRIBED or name in units)
+        yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
     software = session.client.software
     found = verify_agents(cib, metadata_of, installed(), concerned | clones, is_own=software == HASHELLD)

@@ -359,3 +359,14 @@ def test_verify_names_an_unwritten_stop_that_is_too_short(cluster: PacemakerClus
         assert "slow:" not in verified()
     finally:
         cluster.shell(HERE, "--force", "configure", "delete", "slow").ok()
+
+
+def test_a_running_group_is_not_deleted_because_its_members_would_stop_in_no_order(cluster: PacemakerCluster):
+    for name in ("lower", "upper"):
+        cluster.shell(HERE, "resource", "create", name, DUMMY, "--group", "pile", "--wait").ok()
+    refused = cluster.shell(HERE, "resource", "delete", "pile", "--yes")
+    assert refused.code == 1
+    assert "resource stop pile --wait" in refused.err
+    cluster.shell(HERE, "resource", "stop", "pile", "--wait").ok()
+    cluster.shell(HERE, "resource", "delete", "pile", "--yes").ok()
+    assert cluster.cib().find(".//group[@id='pile']") is None

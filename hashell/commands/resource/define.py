@@ -13,6 +13,8 @@ from hashell.grammar.scope import Scope
 from hashell.language.quoting import KEYWORDS, quote_value, quote_word
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
+from hashell.settings import PACEMAKER
+from hashell.status.overview import instances
 from hashelld.cib.diff import difference
 from hashelld.cib.resources import members_of, with_members
 from hashelld.model.constraint import Colocation, Order
@@ -107,7 +109,14 @@ def resource_delete(
     named, cib = (resource, *more), session.cib()
     if keep_running:
         return configure_delete(session, *named, cascade=cascade, keep_running=True)
-    said = configure_delete(session, *sorted(with_members(cib, named)), cascade=True)
+    doomed = with_members(cib, named)
+    if session.client.software.lower() == PACEMAKER and session.client.has_cluster and not session.options.force:
+        running = {one.resource for one in instances(session) if one.nodes and one.resource in doomed}
+        if len(running) > 1:  # A disk would be unmounted under its database.
+            raise Refused(
+                f"Pacemaker would stop the resources in no order. First: resource stop {' '.join(named)} --wait"
+            )
+    said = configure_delete(session, *sorted(doomed), cascade=True)
     after = session.draft.cib
     others = (one for one in cib.objects if isinstance(one, Primitive | Order | Colocation) and one.id not in named)
     touched = [one.id for one in others if after.find(one.id) != one]

@@ -140,11 +140,6 @@ def _check_promotable(
             yield _diagnostic(Severity.OBJECTION, "not-promotable", message, clone, clone.child)
 
 
-def unit_like(agent: Agent) -> str:
-    """The agent of the unit that someone may mean who has typed its name alone."""
-    return f"systemd:{agent.type.removesuffix('.service')}"
-
-
 def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[str, ...]) -> Diagnostic:
     if str(agent) in names:
         message = f"{primitive.id}: the agent {agent} is installed, but its meta-data cannot be read"
@@ -155,8 +150,7 @@ def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[s
         return _diagnostic(
             Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead"
         )
-    meant = unit_like(agent) if unit_like(agent) in names else str(agent)
-    hint = suggest(meant, names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
+    hint = suggest(str(agent), names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
     message = f"{primitive.id}: the agent {agent} is not installed"
     return _diagnostic(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
 

@@ -71,7 +71,6 @@ def test_a_script_that_forces_a_resource_into_a_file_gets_a_monitor(run):
         ("resource delete apps", "also deletes cache and queue"),
         ("resource delete web", "also deletes db-first"),
         ("resource delete cache", "queue is later in the group apps, and may need cache"),
-        ("resource create new nginx.service", "did you mean 'systemd:nginx'"),
         ("resource create 1st ocf:test:Dummy", "not a valid resource id"),
         ("resource create new ocf:test:Web port = 80", "resource create new ocf:test:Web port"),
         ("resource create new ocf:test:Web op interval=5s", "resource create new ocf:test:Web op"),

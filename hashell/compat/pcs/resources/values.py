@@ -22,7 +22,6 @@ from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, T
 
 _WHOLE: Final = re.compile(r"-?\d+\Z")
 _ALIKE_ROLES: Final = ({"Started", "Unpromoted", "Slave"}, {"Promoted", "Master"})
-"""Monitors with the roles of one set watch the same instances."""
 
 
 def with_values(sets: tuple[AttributeSet, ...], values: Mapping[str, str]) -> tuple[AttributeSet, ...]:
