@@ -39,7 +39,7 @@ not valid.
 bad-xml unknown-element unknown-xml: XML is not valid, or not known.
 unknown-acl-role unknown-agent unknown-device unknown-node unknown-object unknown-reference unknown-resource \
 unknown-template: What is referred to does not exist.
-unknown-parameter unknown-option: The agent has no such parameter, or the cluster no such option.
+unknown-parameter unknown-operation unknown-option: The agent or the cluster has no such setting.
 unknown-action unknown-agent-class unknown-comparison unknown-loss-policy unknown-node-kind unknown-order-kind \
 unknown-resource-discovery unknown-right unknown-role unknown-selector unknown-type-of-value: A word is not one of \
 those that are possible there.
