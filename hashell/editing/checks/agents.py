@@ -10,7 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.editing.checks.devices import check_devices
-from hashelld.cib.diagnostic import Diagnostic, Severity, resembling, suggest
+from hashelld.cib.diagnostic import Diagnostic, Severity, nearest, resembling, suggest
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
@@ -294,7 +294,10 @@ def _check_operations(
         if advised and operation.name not in advised | implied:
             message = f"{primitive.id}: the agent does not support the operation '{operation.name}'"
             hint = suggest(operation.name, advised | implied)
-            yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, operation.name, hint)
+            # A mistyped monitor fails at each interval, and so restarts the resource again and again.
+            is_monitor = parse_duration(operation.option("interval") or "0") and nearest(operation.name, ("monitor",))
+            severity = Severity.OBJECTION if is_monitor else Severity.WARNING
+            yield _diagnostic(severity, "unknown-operation", message, primitive, operation.name, hint)
             continue
         wanted = _advised_timeout_ms(metadata, operation)
         written = operation.option("timeout")
