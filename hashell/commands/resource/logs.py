@@ -11,7 +11,7 @@ from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, flag, number
 from hashell.grammar.registry import command
 from hashell.interrupts import raise_if_ending
-from hashell.outcomes import Message, Outcome, Table
+from hashell.outcomes import Message, Outcome, Table, Verbatim
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
@@ -136,7 +136,7 @@ class _Output:
         self.rows, self.notes = [], []
         if self._as_json:
             return Table(columns=("node", "resource", "text"), rows=rows, note="\n".join(notes), is_bad=self.is_bad)
-        return Message(text="\n".join(self._line(*row) for row in rows), notes=notes, is_bad=self.is_bad)
+        return Verbatim(text="\n".join(self._line(*row) for row in rows), notes=notes, is_bad=self.is_bad)
 
     def _line(self, node: NodeId, instance: ResourceId, text: str) -> str:
         line = f"{instance}: {text}" if self._names_resources else text
