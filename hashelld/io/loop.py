@@ -355,12 +355,12 @@ def run(
     settle_memory()  # Most of it before peers can connect: their handshakes wait for the loop.
     world = World(config, clock, log if log is not None else Log(clock.wall_ms), watchdog)
     try:
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            signal.signal(number, lambda *_: world.inbox.put(Terminate()))
         report_to(world.inbox.put)
         settle_memory()  # The long collection comes before the machine, which would take it for a pause.
         machine = make_machine(clock.now(), to_settings(config), world.stored, clock.draw)
         loop = Loop(world, machine)
-        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-            signal.signal(number, lambda *_: world.inbox.put(Terminate()))
         signal.signal(signal.SIGUSR1, lambda *_: loop.on_new_keys())
         world.start()
         settle_memory()
@@ -368,8 +368,11 @@ def run(
             notify("READY=1")
         code = loop.run()
         watchdog.disarm()  # Only after a clean exit: otherwise resources may still be running.
-        return code
+    except Exception:
+        world.clients.leaves_file = True
+        raise
     finally:
         notify("STOPPING=1")
         report_to(None)
         world.close()
+    return code

@@ -51,6 +51,7 @@ from hashelld.core.effects import (
     WatchNetworks,
 )
 from hashelld.core.events import Event
+from hashelld.core.incidents import Incidents
 from hashelld.io.addresses.announce import announce
 from hashelld.io.addresses.runs import Addresses
 from hashelld.io.agents.journal import Journal
@@ -168,13 +169,19 @@ class World:
         counters = stored.previous_counter, stored.incarnation.counter
         is_first = is_first_since_boot(Path(self.config.state), *counters, self._life)
         if not is_first and Path(self.config.socket).is_socket():  # A daemon that is stopped removes its socket.
-            node, now, why = self.config.node, self.clock.wall_ms(), "has restarted hashelld, which was killed"
-            killed = Incident(id=f"daemon.{node}.{now}", kind=DAEMON, at_ms=now, ended_ms=now, node=node, reason=why)
-            self.store.keep(Record((killed,)))
-            stored = msgspec.structs.replace(stored, incidents=(*stored.incidents, killed))
+            stored = self._with_crash(stored)
         note_version(Path(self.config.state))
         stored, devices = msgspec.structs.replace(stored, is_first_since_boot=is_first), started_devices(folder)
         return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)
+
+    def _with_crash(self, stored: Stored) -> Stored:
+        """Record that the last daemon did not end in order. Old records go, so a crash loop cannot fill the store."""
+        node, now, why = self.config.node, self.clock.wall_ms(), "has restarted hashelld, which was killed or crashed"
+        crash = Incident(id=f"daemon.{node}.{now}", kind=DAEMON, at_ms=now, ended_ms=now, node=node, reason=why)
+        known = Incidents(stored.incidents)
+        if record := known.merge((crash,)):
+            self.store.keep(record)
+        return msgspec.structs.replace(stored, incidents=known.all())
 
     def _open_agents(self, opened: ExitStack) -> None:
         config = self.config

@@ -19,7 +19,7 @@ KINDS: Final[dict[str, str]] = {
     FAILURE: "an operation of a resource failed",
     FENCING: "a node was fenced, or its fencing failed",
     LOST: "a node was not heard any more",
-    DAEMON: "hashelld was killed, and started again",
+    DAEMON: "hashelld was killed or crashed, and was started again",
     DOUBLE: "a resource was running on several nodes at the same time",
     OUTAGE: "a resource was not running",
     WRONG_KEY: "a host used another cluster key",

@@ -41,3 +41,13 @@ def test_a_lone_node_keeps_the_record_and_adds_none_for_a_clean_restart(tmp_path
             cluster["node1"].end(number)
             cluster.start()
             assert killed(cluster["node1"]) == ["node1"]
+
+
+def test_an_uncaught_exception_is_recorded_too(tmp_path):
+    with LoopbackCluster(tmp_path, ("node1",)) as cluster:
+        cluster["node1"].module = "tests.e2e.crashing_daemon"
+        cluster.start()
+        assert cluster["node1"].end(signal.SIGUSR2) == 1
+        cluster["node1"].log.unlink()  # It has the traceback.
+        cluster.start()
+        assert killed(cluster["node1"]) == ["node1"]

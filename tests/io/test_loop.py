@@ -18,7 +18,19 @@ import zmq
 
 from hashelld.config.limits import TURN_SHARE_MS
 from hashelld.config.values import DaemonConfig
-from hashelld.core.effects import Announce, Effect, Exit, KillAgent, Note, Persist, Reply, RunAgent, Send, SetBeat
+from hashelld.core.effects import (
+    Announce,
+    Effect,
+    Exit,
+    KillAgent,
+    Note,
+    Persist,
+    Record,
+    Reply,
+    RunAgent,
+    Send,
+    SetBeat,
+)
 from hashelld.core.events import (
     AgentEnded,
     BeatsHeard,
@@ -32,6 +44,7 @@ from hashelld.core.events import (
     StoreFailed,
     Woken,
 )
+from hashelld.core.incidents import OF_A_KIND_MAX
 from hashelld.io.agents.journal import processes
 from hashelld.io.clock import Clock
 from hashelld.io.logs.logs import Log
@@ -39,6 +52,7 @@ from hashelld.io.loop import Loop
 from hashelld.io.store import FILE_NAME
 from hashelld.io.world import StartFailed, World
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.incident import DAEMON, Incident
 from hashelld.wire.client import PROTOCOL, Ask, Done, GetStatus
 from tests.io.build import CLOCK, WITHIN_MS, configs, content, decode_tell, encode_ask, envelope, script, until
 
@@ -324,7 +338,20 @@ def test_orphans_are_ended_before_the_store_is_read(config: DaemonConfig) -> Non
     left.close()
 
 
+def test_a_crash_loop_does_not_fill_the_store(config: DaemonConfig) -> None:
+    old = (Incident(id=str(at), kind=DAEMON, at_ms=CLOCK.wall_ms() - at) for at in range(OF_A_KIND_MAX))
+    run(config, [Record(tuple(old)), Exit(0, "told")], lambda _: [])
+    for _ in range(3):
+        with socket.socket(socket.AF_UNIX) as left:
+            left.bind(config.socket)
+        run(config, [Exit(0, "told")], lambda _: [])
+    with closing(World(config, CLOCK, Log(CLOCK.wall_ms))) as world:
+        assert len(world.stored.incidents) == OF_A_KIND_MAX
+        assert sum(one.node == config.node for one in world.stored.incidents) == 3
+
+
 PROGRAM = """
+import signal
 import sys
 from hashelld.config.file import load
 from hashelld.core.effects import Exit, Note, SetBeat
@@ -334,6 +361,8 @@ from hashelld.io.loop import run
 class Machine:
     def __init__(self, now, settings, stored, draw):
         assert 1 <= draw(1, 6) <= 6
+        if "impatient" in sys.argv:
+            signal.raise_signal(signal.SIGTERM)
     def start(self, now):
         return [Note("ready", {})]
     def step(self, now, event):
@@ -346,14 +375,14 @@ sys.exit(run(load(sys.argv[1]), Machine))
 
 
 @pytest.fixture
-def daemon(tmp_path: Path) -> Iterator[subprocess.Popen[str]]:
+def daemon(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[subprocess.Popen[str]]:
     (config,) = configs(tmp_path, ("a",))
     text = (
         '[node]\nname = "a"\nstate = "s"\nsocket = "a.sock"\nrealtime = false\n[cluster]\nkey = "key"\n'
         f'[[nodes]]\nname = "a"\naddresses = ["127.0.0.1"]\nport = {config.own.port}\n'
     )
     (tmp_path / "a.toml").write_text(text)
-    argv = (sys.executable, "-c", PROGRAM, str(tmp_path / "a.toml"))
+    argv = (sys.executable, "-c", PROGRAM, str(tmp_path / "a.toml"), getattr(request, "param", ""))
     made = subprocess.Popen(argv, stderr=subprocess.PIPE, text=True)
     yield made
     made.kill()
@@ -368,3 +397,10 @@ def test_the_machine_gets_signals(daemon: subprocess.Popen[str], number: int) ->
     daemon.send_signal(number)
     assert daemon.wait(5) == 0
     assert "reason=told" in daemon.stderr.read()
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("daemon", ["impatient"], indirect=True)
+def test_a_stop_during_the_start_does_not_look_like_a_kill(daemon: subprocess.Popen[str], tmp_path: Path) -> None:
+    assert daemon.wait(60) == 0
+    assert not (tmp_path / "a.sock").exists()

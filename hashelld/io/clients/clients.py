@@ -86,6 +86,8 @@ class ClientSocket:
         self.dropped = 0
         self.unread = 0
         self.refused = 0
+        self.leaves_file = False
+        """After a crash the file stays, as it does after SIGKILL, so that the next daemon knows."""
         self._calls = Calls(wake)
         self._late: dict[bytes, _Client] = {}
         """The connections on which something waits."""
@@ -189,7 +191,7 @@ class ClientSocket:
         self._monitor.close()
         is_bound = bool(self._router.get(zmq.LAST_ENDPOINT))
         self._router.close(linger=linger_ms)
-        if is_bound:
+        if is_bound and not self.leaves_file:
             with suppress(OSError):  # Its disk has failed. The next daemon removes it.
                 Path(self._path).unlink()
 
