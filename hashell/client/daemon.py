@@ -154,7 +154,9 @@ class DaemonSocket:
     def unreachable(self, problem: str) -> Unreachable:
         """The error for a missing or hung daemon, with advice."""
         if problem not in (_MISSING, _NOBODY):
-            advice = "Ask another node. If it stays so, kill it (SIGKILL) and start it again."
+            advice = (
+                "Ask another node. If this one is overloaded, wait. Otherwise kill hashelld (SIGKILL), and start it."
+            )
             return Unreachable(f"hashelld at {self.path} runs, but {problem}. {advice}")
         if demo := demo_of(self.path):
             return Unreachable(_missing_in_demo(demo, self.path))

@@ -61,7 +61,7 @@ def test_without_a_change_events_yields_none(path):
 
 def test_a_hung_daemon_is_not_to_be_started(path):
     with daemon(path, lambda _ask: []), closing(ZmqClient(path)) as client:
-        with pytest.raises(Unreachable, match=r"runs, but did not answer within .*SIGKILL"):
+        with pytest.raises(Unreachable, match=r"runs, but did not answer within .*overloaded, wait.*SIGKILL"):
             client.ask(wire.GetStatus(), timeout_ms=10)
         assert "runs, but does not answer. Ask another node." in str(client.daemon.unreachable("does not answer"))
 
