@@ -26,7 +26,7 @@ def test_the_other_node_tells_of_it_and_check_does_not_mind(tmp_path):
         code = seer.shell("check").code
         cluster.bring_back(dc, seer.name)
         wait_until(lambda: killed(seer) == [dc], START_LIMIT_S, "the other node knows of it")
-        assert f"EARLIER  hashelld was killed and restarted on {dc} at " in seer.shell("status").out
+        assert f"EARLIER  hashelld was killed or crashed on {dc} at " in seer.shell("status").out
         assert f"{dc} has restarted hashelld, which was killed" in seer.shell("events").out
         assert seer.shell("check").code == code
         assert "Acknowledged 1 killed daemon." in seer.shell("acknowledge").ok().out

@@ -175,7 +175,7 @@ def _told(facts: Facts, event: _Event, outages: Sequence[Incident]) -> tuple[str
         return f"{lead.resource} was down for {span_text(_span_ms(lead))} {when}", lead.reason
     if lead.kind == FENCING:
         return f"the fencing of {lead.node} failed {when}", lead.error
-    text = "hashelld was killed and restarted" if lead.kind == DAEMON else what_failed(lead, facts.cib)
+    text = "hashelld was killed or crashed" if lead.kind == DAEMON else what_failed(lead, facts.cib)
     if event.often > 1:
         text += f" {times(event.often)}, last"
     text += f" on {lead.node} {when}"
