@@ -81,7 +81,7 @@ class Store:
 
     def keep(self, job: Record | KeepTokens) -> None:
         """Queue a change of the incidents or of the access tokens. It is on disk when the next `write` is."""
-        if not (self.failure or self._has_failed):
+        if self._thread.is_alive():
             self._jobs.put(job)
 
     def silent_ms(self, now: Millis) -> Millis:

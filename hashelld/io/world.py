@@ -114,6 +114,9 @@ class StartFailed(Exception):
 class World:
     """Everything outside the core: sockets, processes, disk. Takes effects and produces events."""
 
+    _crash: Record | None = None
+    """The record of the last daemon's crash, which is written when the store has started."""
+
     def __init__(self, config: DaemonConfig, clock: Clock, log: Log, watchdog: Watchdog = NO_WATCHDOG) -> None:
         self.config = config
         self.watchdog = watchdog
@@ -179,8 +182,7 @@ class World:
         node, now, why = self.config.node, self.clock.wall_ms(), "has restarted hashelld, which was killed or crashed"
         crash = Incident(id=f"daemon.{node}.{now}", kind=DAEMON, at_ms=now, ended_ms=now, node=node, reason=why)
         known = Incidents(stored.incidents)
-        if record := known.merge((crash,)):
-            self.store.keep(record)
+        self._crash = known.merge((crash,))
         return msgspec.structs.replace(stored, incidents=known.all())
 
     def _open_agents(self, opened: ExitStack) -> None:
@@ -302,6 +304,8 @@ class World:
             self._do(FALL_SILENT)
         else:
             self.store.start(self.inbox.put)
+        if self._crash is not None:
+            self.store.keep(self._crash)
         if self.qdisk is not None and not self.failure:
             self.qdisk.start(self.inbox.put)
         share_interpreter(self.config.keepalive_ms)
