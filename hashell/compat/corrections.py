@@ -28,6 +28,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.words import quote, split
 from hashell.language.parse import parse_text
 from hashelld.cib.diagnostic import nearest
+from hashelld.cib.resources import members_of
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_command
 
@@ -369,6 +370,8 @@ def _other_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
             yield ["configure", words[1], f"{name}-clone", name, *(["meta", *meta] if meta else [])]
         case ["resource", "op", "add", name, action, *settings] if action != "monitor":  # There can be two monitors.
             yield ["resource", "update", name, "op", action, *settings]
+        case ["is-active", name] if scope and (members := [*members_of(scope.cib(), name)]):
+            yield ["resource", "locate", members[-1], "--nodes"]  # A group is up when its last member is.
         case ["resource", "describe", name] if name not in known:
             yield ["ra", "info", name]
         case ["property", "unset", *names] if names and not any(name.startswith("-") for name in names):

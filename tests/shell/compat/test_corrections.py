@@ -222,11 +222,12 @@ def test_a_value_may_look_like_an_option():
     shell.run("constraint colocation add web with cache -INFINITY")
 
 
-def test_is_active_fails_for_a_service_that_was_stopped():
+@pytest.mark.parametrize(("stopped", "asked"), [("web", "web"), ("queue", "apps")])
+def test_is_active_fails_for_a_service_that_was_stopped(stopped: str, asked: str):
     shell = Shell()
-    shell.run("resource stop web")
-    with pytest.raises(Failed, match="web is not running"):
-        run_typed(shell.session, "systemctl is-active web")
+    shell.run(f"resource stop {stopped}")
+    with pytest.raises(Failed, match=f"{stopped} is not running"):
+        run_typed(shell.session, f"systemctl is-active {asked}")
 
 
 @pytest.mark.parametrize("word", ["alert", "tag", "acl"])
