@@ -242,8 +242,9 @@ def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Seque
     if way.staying:
         raise Refused("\n".join(_staying(way)))
     tops = tuple(dict.fromkeys(outermost_of(view.cib, name) for name in resources))
-    running = {without_number(name) for name, _node, _role in active(view)}
-    idle = [name for name in tops if running.isdisjoint((name, *members_of(view.cib, name)))]
+    places = {(outermost_of(view.cib, without_number(name)), node) for name, node, _role in active(view)}
+    running = {name for name, _node in places}
+    idle = [name for name in tops if name not in running]
     if nodes:
         why = f"{stated(tops, 'is not') if tops else 'no resource is'} away from {listed(nodes, 'or')}"
     elif idle:
@@ -254,6 +255,7 @@ def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Seque
         f"{one.resource} stays on {node_of(one)} after resource move, until: resource clear {one.resource}"
         for one in moves_of(view.cib)
         if one.id == preference_id(one.resource or "") and not one.rules and (not tops or one.resource in tops)
+        if (outermost_of(view.cib, one.resource or ""), node_of(one)) in places
     ]
     return Message(text="\n".join((f"Nothing to do: {why}.", *held)), data={"changed": False, "moved": []})
 

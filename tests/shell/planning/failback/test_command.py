@@ -134,6 +134,12 @@ def test_a_move_that_is_kept_is_not_undone():
     assert "web stays on node3 after resource move, until: resource clear web" in cluster.said("failback")
 
 
+def test_a_move_that_has_had_no_effect_is_not_said_to_hold_the_resource():
+    cluster = Cluster(f"{WEB}location only web inf: node1\nlocation cli-prefer-web web inf: node3\n")
+    assert cluster.places("web") == ["node1"]
+    assert "stays on node3" not in cluster.said("failback")
+
+
 def test_it_is_refused_if_another_service_would_run_nowhere():
     more = "location only vip rule -inf: #uname ne node1\ncolocation apart -inf: vip web\n"
     cluster = Cluster(WEB + VIP.replace("Dummy", "Dummy meta critical=false resource-stickiness=0") + more)
