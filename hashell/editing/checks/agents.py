@@ -17,6 +17,7 @@ from hashelld.cib.resources import effective_agent, is_promotable, parameter_set
 from hashelld.model.addresses.floating import ADDRESS, IPADDR2
 from hashelld.model.agents.device import NULL, SUICIDE, disks_parameter
 from hashelld.model.agents.metadata import ADVISED, Metadata, Parameter, how_to_ask
+from hashelld.model.agents.units import UNIT_SUFFIXES
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import meta_attribute
@@ -151,6 +152,8 @@ def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[s
             Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead"
         )
     hint = suggest(str(agent), names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
+    if agent.standard == "ocf" and agent.type.endswith(UNIT_SUFFIXES):
+        hint = f"for a unit, write systemd:{agent.type}"
     message = f"{primitive.id}: the agent {agent} is not installed"
     return _diagnostic(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
 

@@ -227,3 +227,8 @@ def test_a_member_that_would_move_does_not_leave_its_group_without_a_question():
 def test_a_file_has_no_dc(run):
     run("configure", "property", "stonith-enabled=false")
     assert "DC" not in run("cluster", "quorum")[1]
+
+
+def test_the_name_of_a_unit_as_the_agent_gets_its_class_as_advice():
+    with pytest.raises(Refused, match=r"for a unit, write systemd:shop\.service"):
+        Shell().run("resource create shop shop.service")
