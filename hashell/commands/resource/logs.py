@@ -181,8 +181,10 @@ class _Reader:
         """The answer of the node, or why there is none."""
         node, instance = source
         status = self._session.status()
-        if node in status.lacked_by.get(SERVICE_LOGS, (node,)):
-            return f"hashelld is too old for that. {self._advice}"
+        if SERVICE_LOGS not in status.lacked_by:
+            return f"hashelld on {status.node} is too old for that. {self._advice}"
+        if node in status.lacked_by[SERVICE_LOGS]:
+            return f"hashelld on {node} is too old for that. {self._advice}"
         after = (self.marks[source], self._newest.get(instance, "")) if source in self.marks else ()
         running = (one for view in status.nodes for one in view.status.started)
         has_ended = without_number(instance) not in map(without_number, running)

@@ -20,7 +20,5 @@ def test_an_old_daemon_is_not_asked(tmp_path: Path, released: Path) -> None:
         cluster["node1"].shell("--force", "configure", *unit.split()).ok()
         for asked, node in (("node1", "node2"), ("node2", "node1")):
             ran = cluster[asked].shell("resource", "logs", "web", node)
-            assert (ran.code, "too old for that. On its node, run: journalctl -u no-such-unit.service" in ran.err) == (
-                1,
-                True,
-            )
+            assert ran.code == 1
+            assert "on node2 is too old for that. On its node, run: journalctl -u no-such-unit.service" in ran.err
