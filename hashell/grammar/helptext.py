@@ -137,12 +137,14 @@ def usage_help() -> Help:
         ("4", "timed out, or the result is unknown"),
         ("5", "apply --exit-code found differences"),
     ]
+    examples = "\n".join(f"  {text}" for _, name, text in FIRST_SCREEN if not name)
     return help_of(
         (
             HelpPart(text="usage: hashell [OPTION …] [LEVEL COMMAND …]", is_typed=True),
             HelpPart(text="Without a command, hashell starts its prompt. To try it: hashell demo"),
             HelpPart(text="The manual starts at hashell(7): man 7 hashell"),
-            HelpPart(lines=tuple(_by_task(FIRST_SCREEN, WIDTH))),
+            HelpPart(title="Everyday commands", rows=tuple((name, text) for _, name, text in FIRST_SCREEN if name)),
+            HelpPart(title="Examples", text=examples, is_typed=True),
             HelpPart(title="Options", rows=tuple(options)),
             HelpPart(title="Levels", rows=_levels()),
             HelpPart(title="Exit status", rows=tuple(status)),

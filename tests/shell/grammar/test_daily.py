@@ -65,7 +65,7 @@ def test_the_first_screen_has_the_daily_commands_by_task():
     assert {f"resource {verb}" for verb in ("create", "update", "delete", "logs")} <= set(DAILY)
     assert {"stonith create", "stonith update", "stonith delete", "constraint delete"} <= set(DAILY)
     assert DAILY[0] == "status"
-    assert "\n".join(lines[:-1]) in usage_help().text
+    assert [line for line in lines[:-1] if line[8:] not in usage_help().text] == []
 
 
 def test_the_examples_of_the_first_screen_work():

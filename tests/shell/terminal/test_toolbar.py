@@ -47,9 +47,9 @@ def test_a_stopped_resource_does_not_run():
 def test_nodes_in_standby_are_not_counted_as_ready():
     shell = Shell()
     shell.run("node standby node1 node2 node3")
-    assert (
-        text(shown(shell))
-        == " DOWN web is not running. Also down: apps · quorum · 0/3 nodes · 3 in standby · DC node1 · 0 running"
+    assert text(shown(shell)) == (
+        " STANDBY all nodes are in standby. Down: web and apps"
+        " · quorum · 0/3 nodes · 3 in standby · DC node1 · 0 running"
     )
 
 

@@ -13,7 +13,7 @@ def _of(level: str, names: str) -> set[str]:
 
 READING: Final = (
     _of("", "status describe check metrics verify version schema completion events mon up cd ls quit help")
-    | _of("resource", "status locate why constraints operations scores tree")
+    | _of("resource", "status locate why constraints operations scores tree logs")
     | _of("node", "show server fence-history")
     | _of("constraint", "list")
     | _of("stonith", "status config list describe test history")
