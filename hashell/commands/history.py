@@ -32,6 +32,7 @@ from hashell.views.times import local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
 from hashelld.cib.resources import members_of
+from hashelld.model.number import is_number
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 from hashelld.wire.marks import LISTED
 
@@ -76,7 +77,7 @@ VersionRef = Annotated[
 Pattern = Annotated[
     str, word(f"a regular expression; {CLEAR} shows everything again", offer=always(Candidate(CLEAR, "hide nothing")))
 ]
-Moment = Annotated[str, word("2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
+Moment = Annotated[str, word("2h (ago), today, 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
 All = Annotated[bool, flag("also show probes and monitors that succeeded")]
 Agents = Annotated[bool, flag("also show the commits of agents, such as promotion scores")]
 
@@ -103,6 +104,8 @@ def history_log(
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
+    if len(ids) == 1 and ids[0].startswith("-") and is_number(ids[0][1:]):  # As in `git log -5`.
+        ids, limit = (), int(ids[0][1:])
     if any(one.startswith("-") for one in ids):
         raise Usage("An id cannot begin with '-'. For the newest entries, write --limit NUMBER.")
     window = window_of(session, since)

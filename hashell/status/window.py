@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Sequence
 from typing import Final, TypeVar
@@ -18,6 +19,9 @@ T = TypeVar("T")
 
 _FORMS: Final = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d")
 _OF_TODAY: Final = ("%H:%M:%S", "%H:%M")
+_AGO: Final = re.compile(r"(sec|min|h|d)(?:ond|ute|our|ay)?s? ago$")
+"""The end of `2 hours ago`, as for journalctl and git. The group is the unit of a duration."""
+_DAYS_BACK: Final = {"today": 0, "yesterday": 1}
 
 
 def is_shown(event: Event, window: Window) -> bool:
@@ -39,10 +43,13 @@ def matches(pattern: str, text: str, *, is_whole: bool = False) -> bool:
 
 def moment_of(text: str, now_ms: int) -> int:
     """A moment as people write it: a time ago (`2h`), a time of today (`12:30`), or a date with or without a time."""
-    ago_ms = parse_duration(text)
+    ago_ms = parse_duration(_AGO.sub(r"\1", text))
     if ago_ms is not None:
         return now_ms - ago_ms
     today = time.localtime(now_ms / 1000)
+    if text in _DAYS_BACK:
+        day = (today.tm_year, today.tm_mon, today.tm_mday - _DAYS_BACK[text])
+        return int(time.mktime((*day, 0, 0, 0, 0, 0, -1)) * 1000)
     for form in _FORMS:
         try:
             return int(time.mktime(time.strptime(text, form)) * 1000)

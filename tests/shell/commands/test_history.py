@@ -331,3 +331,12 @@ def test_revert_is_refused_with_a_diff_if_the_object_was_changed_again() -> None
         shell.run("configure revert 3")
     assert "+\tparams port=83" in str(refused.value)
     assert "port=83" in format_cib(shell.client.cib)
+
+
+def test_a_moment_may_be_written_as_for_journalctl():
+    assert moment_of("2 hours ago", NOON_MS) == NOON_MS - 7_200_000
+    assert moment_of("1 minute ago", NOON_MS) == NOON_MS - 60_000
+    assert moment_of("today", NOON_MS) == moment_of("0:00", NOON_MS)
+    assert moment_of("yesterday", NOON_MS) == moment_of("0:00", NOON_MS - 86_400_000)
+    with pytest.raises(Usage, match="is not a time"):
+        moment_of("1 month ago", NOON_MS)
