@@ -2,7 +2,7 @@
 
 A line in another tool's words is translated. If that only reads, it runs; a change is only offered. A misspelled word
 is a guess, so that line is only offered, too: a script must not get the status of another resource.
-An offer binds, has only names that exist, leaves out no option, and is no line of pcs.
+An offer binds, has only names that exist, leaves out no option that has a meaning here, and is no line of pcs.
 """
 
 from __future__ import annotations
@@ -40,10 +40,16 @@ _CONSENTS: Final = ("--yes", "-y", "--force", "-F")
 _FORMATS: Final = ("-o", "--output", "--format", "--output-format")
 _OPTIONS: Final = {"-f": "--follow", "-fu": "--follow", "-n": "--limit", "--tail": "--lines", "-w": "--watch"}
 """Options of other programs, for the commands that have their counterpart."""
+_NEEDLESS: Final = {
+    "log": ("--oneline",),
+    "get": ("-A", "--all-namespaces"),
+    "drain": ("--ignore-daemonsets", "--delete-emptydir-data"),
+}
+"""By command: options that ask for what hashell does anyway, or concern things that it does not have."""
 _TOOLS: Final = {
-    "systemctl": "start stop restart status is-active cat edit list-units reset-failed",
-    "kubectl": "get describe logs edit delete apply drain uncordon label rollout explain",
-    "git": "log diff revert status",
+    "systemctl": "start stop restart status is-active cat edit list-units reset-failed --failed",
+    "kubectl": "get describe logs edit delete apply drain uncordon label rollout explain cluster-info",
+    "git": "log diff show blame revert status",
 }
 """Programs whose name may come first, with those of their commands that mean the same here."""
 _NOUNS: Final = dict.fromkeys(("pod", "deployment"), "resource") | {name: name for name in SUBJECTS}
@@ -64,11 +70,19 @@ _PHRASES: Final = {
     "enable --now": "resource start",
     "systemctl enable --now": "resource start",
     "systemctl disable --now": "resource stop",
-    "log --oneline": "history log",
+    **dict.fromkeys(("--failed", "status --failed", "list-units --failed"), "status failcounts"),
+    "show HEAD": "history diff -1",
+    "blame": "history log",
     "diff HEAD~1": "history diff -2 -1",
     "revert HEAD": "undo -1",
     "get all": "status",
     "get events": "events",
+    "get constraints": "constraint list",
+    "get stonith": "stonith status",
+    "cluster-info": "cluster status",
+    "rollout status": "status",
+    "rollout history": "history log",
+    "rollout undo": "undo",
     "rollout restart": "resource restart",
     "rollout restart deployment": "resource restart",
     "apply -f": "apply",
@@ -81,6 +95,7 @@ _PHRASES: Final = {
 """Beginnings of lines, in hashell's words. The rest of the line stays."""
 _BEFORE_SETTINGS: Final = {
     "resource param NAME": "resource update NAME",
+    "resource set NAME": "resource update NAME",
     "resource meta NAME": "resource update NAME meta",
     "resource defaults": "configure rsc_defaults",
     "resource defaults update": "configure rsc_defaults",
@@ -146,7 +161,7 @@ def _candidates(
     divided = [_without_options(words) for words in spellings]
     for words, options in divided:
         forms = (*_other_forms(words, scope), *_rephrased(words), *_constraint_forms(words))
-        yield from (accepted([*one, *options], only_reads=True) for one in _reading_forms(words))
+        yield from (accepted([*one, *options], only_reads=True) for one in _reading_forms(words, scope))
         yield from (accepted([*one, *options]) for one in forms)
     if not mistakes:
         return
@@ -316,6 +331,7 @@ def _as_from_top(line: str, level: str) -> list[Words]:
 def _without_options(words: Words) -> tuple[Words, Words]:
     """The words, and the options that every command has. `-o json` is one of them in other tools."""
     plain, options = list[str](), list[str]()
+    needless = {option for word in words[:2] for option in _NEEDLESS.get(word, ())}
     for word in words:
         name, _equals, value = word.partition("=")
         if word == "json" and plain and plain[-1] in _FORMATS:
@@ -323,14 +339,18 @@ def _without_options(words: Words) -> tuple[Words, Words]:
             options.append("--json")
         elif word == "-ojson" or (name in _FORMATS and value == "json"):
             options.append("--json")
-        else:
+        elif word not in needless:
             (options if name in (*COMMON, DRY_RUN) else plain).append(word)
     return plain, options
 
 
-def _reading_forms(words: Words) -> Iterator[Words]:
-    """hashell's words for lines that only read, although their command could change something."""
+def _reading_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
+    """hashell's words for lines that only read, even if their command could change something."""
     match words:
+        case ["events", name] if scope:
+            yield ["history", "node" if name in scope.node_names() else "resource", name]
+        case ["is-active", name] if scope and (members := members_of(scope.cib(), name)):
+            yield ["resource", "locate", members[-1], "--nodes"]  # A group is up when its last member is.
         case ["resource", "param" | "meta" | "utilization", _] | ["node", "attribute" | "utilization", _]:
             yield [*words, "show"]
         case ["resource", "relocate", "show" | "dry-run", *names]:
@@ -366,12 +386,13 @@ def _other_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
             yield ["node", "attribute", name, *_set_or_deleted(setting)]
         case ["resource", "group", "add", name, *members] if members and name not in known and known >= {*members}:
             yield ["configure", "group", name, *members]
+        case ["resource", "update", name, "--group", group]:
+            yield from _other_forms(["resource", "group", "add", group, name], scope)
+            yield ["configure", "modgroup", group, "add", name]
         case ["resource", "clone" | "promotable", name, *meta] if name in known and all("=" in one for one in meta):
             yield ["configure", words[1], f"{name}-clone", name, *(["meta", *meta] if meta else [])]
         case ["resource", "op", "add", name, action, *settings] if action != "monitor":  # There can be two monitors.
             yield ["resource", "update", name, "op", action, *settings]
-        case ["is-active", name] if scope and (members := [*members_of(scope.cib(), name)]):
-            yield ["resource", "locate", members[-1], "--nodes"]  # A group is up when its last member is.
         case ["resource", "describe", name] if name not in known:
             yield ["ra", "info", name]
         case ["property", "unset", *names] if names and not any(name.startswith("-") for name in names):

@@ -120,7 +120,7 @@ _RESOURCE: Final = (
      "resource failcount ID show", "-f --full"),
     ("relocate run", "[RESOURCE…]", "on_cluster:relocate", "failback ID", "--wait"),
     ("relocate show|dry-run", "[RESOURCE…]", "on_cluster:relocation", "failback ID --dry-run"),
-    ("relocate clear", "", "reading.status:nothing", "resource clear ID"),
+    ("relocate clear", "", "reading.status:nothing", "nothing, failback leaves no constraint behind"),
     ("defaults set create", f"[id=ID] [score=SCORE] meta {_VALUES} [rule EXPRESSION]", "defaults:RESOURCE.create",
      "configure rsc_defaults ID: rule … NAME=VALUE", "-f --wait"),
     ("defaults set update", f"ID meta {_VALUES}", "defaults:RESOURCE.set_update",

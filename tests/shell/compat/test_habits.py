@@ -1,4 +1,4 @@
-"""Twenty first lines of someone who knows systemctl, git and kubectl, and has read the first screen of the help."""
+"""First lines of people who know systemctl, git and kubectl, and have read the first screen of the help."""
 
 from __future__ import annotations
 
@@ -19,6 +19,21 @@ AT_ONCE = {
     "is-active web": "resource locate web --nodes",
     "log --oneline": "history log",
     "diff HEAD~1": "history diff -2 -1",
+    "log --oneline -1": "history log --limit 1",
+    "show HEAD": "history diff -1",
+    "blame web": "history log web",
+    "rollout history": "history log",
+    "rollout status web": "status web",
+    "status --failed": "status failcounts",
+    "systemctl --failed": "status failcounts",
+    "list-units --failed": "status failcounts",
+    "get resources -A": "status resources",
+    "get constraints": "constraint list",
+    "get stonith": "stonith status",
+    "cluster-info": "cluster status",
+    "events web": "history resource web",
+    "events node1": "history node node1",
+    'events --since "1 hour ago"': "events --since 1h",
 }
 OWN = {
     "resource move web node3": "resource move",
@@ -34,10 +49,16 @@ OFFERED = {
     "delete resource queue": "resource delete queue",
     "revert HEAD": "undo -1",
     "reset-failed web": "resource cleanup web",
+    "drain node2 --ignore-daemonsets --delete-emptydir-data": "node standby node2",
+    "resource update web --group apps": "configure modgroup apps add web",
+    "resource set web port=83": "resource update web port=83",
+    "rollout undo": "undo",
+    "resource update web --group shop": "configure group shop web",
 }
 TOLD = {
     # An offer would have to leave out the option.
-    "drain node2 --ignore-daemonsets": "node standby",
+    "drain node2 --pod-selector=a": "node standby",
+    "uncordon node2 -A": "node online",
     "get resource web -o yaml": "configure show",
 }
 
