@@ -347,8 +347,8 @@ def _without_options(words: Words) -> tuple[Words, Words]:
 def _reading_forms(words: Words, scope: Scope | None) -> Iterator[Words]:
     """hashell's words for lines that only read, even if their command could change something."""
     match words:
-        case ["events", name] if scope:
-            yield ["history", "node" if name in scope.node_names() else "resource", name]
+        case ["events", name, *options] if scope and not name.startswith("-"):
+            yield ["history", "node" if name in scope.node_names() else "resource", name, *options]
         case ["is-active", name] if scope and (members := members_of(scope.cib(), name)):
             yield ["resource", "locate", members[-1], "--nodes"]  # A group is up when its last member is.
         case ["resource", "param" | "meta" | "utilization", _] | ["node", "attribute" | "utilization", _]:

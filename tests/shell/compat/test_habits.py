@@ -32,7 +32,7 @@ AT_ONCE = {
     "get stonith": "stonith status",
     "cluster-info": "cluster status",
     "events web": "history resource web",
-    "events node1": "history node node1",
+    "events node1 --since 1h": "history node node1 --since 1h",
     'events --since "1 hour ago"': "events --since 1h",
 }
 OWN = {
