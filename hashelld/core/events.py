@@ -200,6 +200,8 @@ class KeysLoaded(msgspec.Struct, frozen=True):
 
     fingerprints: tuple[str, ...]
     is_file_refused: bool = False
+    new: str = ""
+    """`SelfCheck.new_key`."""
 
 
 class ClientAsked(msgspec.Struct, frozen=True):

@@ -140,6 +140,8 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """So many more resources lack something than a report has room for."""
     keys: tuple[str, ...] = ()
     """The fingerprints of the cluster keys that it accepts. It sends with the first."""
+    new_key: str = ""
+    """The one of them that a reload has added last; empty if the daemon has had them all since its start."""
     is_key_file_refused: bool = False
     """Its last reload was refused, so its next daemon may not start with these keys."""
     enabled_units: tuple[Lack, ...] = ()

@@ -176,6 +176,7 @@ class OwnCheck:
             silence=state.membership.silences.longest(now),
             unreached_pings=tuple(name for name, does in state.ping_nodes.answering(now).items() if not does),
             keys=self.keys.fingerprints,
+            new_key=self.keys.new,
             is_key_file_refused=self.keys.is_file_refused,
             enabled_units=self._enabled,
             stray_units=lacks_of(self._needs.users, strays)[0],

@@ -30,6 +30,7 @@ class KeyChanges:
         self._waiting: deque[Keys] = deque(maxlen=RELOADS_QUEUE_MAX)
         self._until_ms: Millis = 0
         self._is_refused = False
+        self._new = ""
         self.accepted: dict[NodeId, tuple[str, ...]] = {}
         """The newest `PeersAccept`."""
 
@@ -41,7 +42,8 @@ class KeyChanges:
     @property
     def loaded(self) -> KeysLoaded:
         """For the self-check."""
-        return KeysLoaded(tuple(key.fingerprint for key in self._keys), self._is_refused)
+        names = tuple(key.fingerprint for key in self._keys)
+        return KeysLoaded(names, self._is_refused, self._new if self._new in names else "")
 
     def offer(self, now: Millis, keys: Keys) -> None:
         """The files have these keys now."""
@@ -59,6 +61,7 @@ class KeyChanges:
         if keys is not None:
             while keys in self._waiting:
                 self._waiting.popleft()
+            self._new = next((key.fingerprint for key in reversed(keys) if key not in self._keys), self._new)
             self._keys, self._is_refused = keys, False
         return keys
 

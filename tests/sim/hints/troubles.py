@@ -93,7 +93,7 @@ def _take(kind: str, name: str) -> Step:
 
 
 def _keys(*keys: str) -> Step:
-    return lambda scene: [scene.world.daemon(n).take(KeysLoaded(keys)) for n in scene.world.names]
+    return lambda scene: [scene.world.daemon(n).take(KeysLoaded(keys, new=keys[0])) for n in scene.world.names]
 
 
 def _install(version: str) -> Step:
