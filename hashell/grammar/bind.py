@@ -290,9 +290,14 @@ class _Binder:
         )
 
     def _is_short_option(self, text: str) -> bool:
-        """`-f` is no name, and no pattern. It can only be a value, or a part of a statement."""
-        is_taken = self.rest and (self.rest[0].kind.is_rest or self.rest[0].name == "value")
-        return text[:1] == "-" and text[1:2].isalpha() and parse_score(text) is None and not is_taken
+        """`-f` is no name, and no pattern. It can only be a value, a part of a statement, or an id from an old store."""
+        if text[:1] != "-" or not text[1:2].isalpha() or parse_score(text) is not None:
+            return False
+        if not self.rest:
+            return True
+        if self.rest[0].kind.is_rest or self.rest[0].name == "value":
+            return False
+        return self.scope is None or text not in (one.text for one in self.rest[0].kind.candidates(self.scope, ()))
 
     def _next(self) -> Word | None:
         """The next word that has a meaning, in hashell's spelling."""
