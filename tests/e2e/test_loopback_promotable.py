@@ -208,6 +208,8 @@ def test_agents_move_the_promoted_role_with_their_scores(cluster):
 def test_agents_see_which_node_is_promoted(cluster):
     configure(cluster, f"primitive db ocf:hashell:Stateful {MONITORS}", "clone dbs db meta promotable=true")
     first = promoted(await_roles(cluster, "db", ["Promoted", "Unpromoted", "Unpromoted"], "node1"))
+    for asked in ("node2", "node3"):  # A node that is not the DC learns of it a little later.
+        await_roles(cluster, "db", ["Promoted", "Unpromoted", "Unpromoted"], asked)
     shown = ET.fromstring(command(cluster, "node2", "crm_mon", "-1", "--output-as=xml"))
     assert {node.get("name") for node in shown.iterfind("nodes/node[@online='true']")} == set(NODES)
     instances = "resources/clone[@id='dbs']/resource[@id='db']"
