@@ -52,7 +52,7 @@ def resource_logs(
     cib = session.applied().cib
     names, advice = _programs(cib, resource), _advice(cib, resource)
     if not session.client.has_cluster or session.client.software != "hashelld":
-        raise Refused(f"Only a running cluster of hashelld tells what {resource} prints. {advice}")
+        raise Refused(f"resource logs needs a running cluster of hashelld. {advice}")
     has_many_nodes = not names or clone_of(cib, names[0]) is not None
     output = _Output(as_json=session.options.json, names_nodes=has_many_nodes, names_resources=len(names) != 1)
     if not names:

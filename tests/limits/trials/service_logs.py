@@ -45,7 +45,7 @@ def lines(amount: int, folder: Path) -> str:
         try:
             cluster.run(f"resource logs web -n {amount}")
         except (Usage, Refused) as error:
-            return "" if "Only a running cluster" in str(error) else str(error)
+            return "" if "needs a running cluster" in str(error) else str(error)
     return "a file has no logs"
 
 

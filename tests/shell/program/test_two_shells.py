@@ -125,7 +125,7 @@ def test_a_killed_shell_keeps_its_draft(tmp_path: Path) -> None:
     first.close()
     assert file.read_text() == SMALL
     second = prompt()
-    assert "To continue with it: resume" in second.before
+    assert "To continue with it: resume" in " ".join(second.before.split())
     second.send("resume\r")
     second.expect(r"\*#")
     second.send("commit --force\r")

@@ -50,7 +50,7 @@ def test_leaving_with_a_draft_asks_first(terminal, tmp_path, kind, width):
     child.send("configure\r")
     child.expect("configure")
     child.send("node n1\r")
-    child.expect("in the draft")
+    child.expect(r"in the\s+draft")
     child.expect(r"\*")
     child.send("up\r")
     child.expect(r"\(s\)tay")

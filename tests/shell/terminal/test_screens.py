@@ -147,7 +147,7 @@ def test_all_of_help_is_in_sight_above_the_prompt_and_the_toolbar(folder):
         screen.send("help" + ENTER)
         screen.await_text("Look    status", "quit leaves.\n|hashell(file:web.crm)#\n| ")
         screen.send(TAB)
-        screen.await_text("|     status            Show problems", "|     failback          Move resources back")
+        screen.await_text("   status       Show problems", "   failback     Move resources back")
     finally:
         screen.close()
 
@@ -212,9 +212,9 @@ def test_mon(terminal, folder, size, kind):
     screen.shot("filtered")
     screen.send(ENTER)
     screen.shot("described")
-    screen.send(ENTER + ":resource lo")
+    screen.send(ENTER + ":resource loc")
     screen.shot("a command is completed")
-    screen.send("cate db" + ENTER)
+    screen.send("ate db" + ENTER)
     screen.shot("its output")
     screen.send(":" + UP + UP)
     screen.shot("the history has the commands of keys")

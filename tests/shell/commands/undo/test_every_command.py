@@ -28,7 +28,7 @@ def _of(level: str, names: str) -> set[str]:
 RESTORED: Final = (
     _of("", "apply failback pcs")
     | _of("resource", "start stop promote demote manage unmanage maintenance move ban clear failback secret")
-    | _of("resource", "meta param utilization trace untrace")
+    | _of("resource", "create update delete meta param utilization trace untrace")
     | _of("node", "standby online maintenance ready attribute utilization")
     | _of("configure", "node primitive rsc_template group clone ms promotable location colocation order rsc_ticket")
     | _of("configure", "tag fencing_topology alert role acl_target acl_group xml update monitor property rsc_defaults")
