@@ -104,8 +104,9 @@ def history_log(
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
-    if len(ids) == 1 and ids[0].startswith("-") and is_number(ids[0][1:]):  # As in `git log -5`.
-        ids, limit = (), int(ids[0][1:])
+    typed = " ".join(ids)
+    if typed.startswith("-") and is_number(typed[1:]):  # As in `git log -5`.
+        ids, limit = (), int(typed[1:])
     if any(one.startswith("-") for one in ids):
         raise Usage("An id cannot begin with '-'. For the newest entries, write --limit NUMBER.")
     window = window_of(session, since)

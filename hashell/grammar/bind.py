@@ -290,7 +290,7 @@ class _Binder:
         )
 
     def _is_short_option(self, text: str) -> bool:
-        """`-f` is no name, and no pattern. It can only be a value, a part of a statement, or an id from an old store."""
+        """`-f` is no name, and no pattern. It can only be a value, a part of a statement, or an id that exists."""
         if text[:1] != "-" or not text[1:2].isalpha() or parse_score(text) is not None:
             return False
         if not self.rest:
