@@ -6,6 +6,7 @@ from typing import Final, cast
 
 import msgspec
 
+from hashell.errors import HashellError
 from hashell.grammar.elsewhere import hint as elsewhere_hint
 from hashell.grammar.elsewhere import is_foreign, topic_hint
 from hashell.grammar.index import SHORT_FORMS
@@ -293,11 +294,12 @@ class _Binder:
         """`-f` is no name, and no pattern. It can only be a value, a part of a statement, or an id that exists."""
         if text[:1] != "-" or not text[1:2].isalpha() or parse_score(text) is not None:
             return False
-        if not self.rest:
-            return True
-        if self.rest[0].kind.is_rest or self.rest[0].name == "value":
+        if self.rest and (self.rest[0].kind.is_rest or self.rest[0].name == "value"):
             return False
-        return self.scope is None or text not in (one.text for one in self.rest[0].kind.candidates(self.scope, ()))
+        try:
+            return self.scope is None or self.scope.cib().find(text) is None
+        except HashellError:  # No cluster answers.
+            return True
 
     def _next(self) -> Word | None:
         """The next word that has a meaning, in hashell's spelling."""
