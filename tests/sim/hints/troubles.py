@@ -170,7 +170,7 @@ TROUBLES: dict[str, Trouble] = {
     **_known("a resource keeps failing", "LOOPING,looping"),
     **_known("a resource has used up a node", "LIMIT,limit"),
     **_known("a failure is ignored", "IGNORED,ignored"),
-    **_known("an agent starts slowly", "STARTING,starting", {"add op monitor": _typing("configure monitor slow 10s")}),
+    **_known("an agent starts slowly", "STARTING,starting", {"is not watched": _typing("configure monitor slow 10s")}),
     **_known(
         "the agents have had no time to set a promotion score",
         "WAITING",
