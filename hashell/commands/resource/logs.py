@@ -14,6 +14,7 @@ from hashell.interrupts import raise_if_ending
 from hashell.outcomes import Message, Outcome, Table, Verbatim
 from hashell.session.retry import Clock
 from hashell.session.session import Session
+from hashell.settings import HASHELLD
 from hashell.status.agent_words import agent_words
 from hashell.views.render import show
 from hashelld.agents.ocf import PROCESS
@@ -51,7 +52,7 @@ def resource_logs(
         raise Usage(f"--lines takes a number from 0 to {PRINTED_LINES_MAX}.")
     cib = session.applied().cib
     names, advice = _programs(cib, resource), _advice(cib, resource)
-    if not session.client.has_cluster or session.client.software != "hashelld":
+    if not session.client.has_cluster or session.client.software != HASHELLD:
         raise Refused(f"resource logs needs a running cluster of hashelld. {advice}")
     has_many_nodes = not names or clone_of(cib, names[0]) is not None
     output = _Output(as_json=session.options.json, names_nodes=has_many_nodes, names_resources=len(names) != 1)

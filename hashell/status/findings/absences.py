@@ -43,7 +43,7 @@ def of_node(facts: Facts, finding: Finding) -> Summary:
 
 
 def _of_unclean(facts: Facts, name: str) -> Summary:
-    there = (one for one in facts.instances if name in one.may_run_on and not one.agent.startswith("stonith:"))
+    there = (one for one in facts.instances if name in one.may_run_on and not one.is_device)
     services = facts.services_of(one.resource for one in there)
     text = f"it {unclean_state(facts, name)}, and may still run {some(services) or 'resources'}"
     errors = _fencing_errors(facts, [name])

@@ -41,7 +41,7 @@ def quorum(facts: Facts) -> Iterator[Finding]:
 def has_stopped(facts: Facts) -> bool:
     """Does no-quorum-policy stop the services of the answering node, and is that done?"""
     here, values = facts.status.node, properties(facts.cib)
-    places = [(*one.nodes, *one.may_run_on) for one in facts.instances if not one.agent.startswith("stonith:")]
+    places = [(*one.nodes, *one.may_run_on) for one in facts.instances if not one.is_device]
     is_due = values.no_quorum in (NoQuorum.STOP, NoQuorum.DEMOTE) and not values.is_in_maintenance
     return is_due and facts.states.get(here) == "online" and bool(places) and not any(here in one for one in places)
 

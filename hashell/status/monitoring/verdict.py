@@ -116,7 +116,7 @@ def _running(report: StatusReport) -> str:
     if report.is_in_maintenance:
         return "no service is monitored"
     is_paused = any(one.kind == "maintenance" and one.resources for one in report.findings)
-    started = [one for one in report.instances if one.nodes and not one.agent.startswith("stonith:")]
+    started = [one for one in report.instances if one.nodes and not one.is_device]
     if not all(one.is_watched for one in started):
         is_any_watched = any(one.is_watched and one.is_managed for one in started)
         return "every watched service runs" if is_any_watched else "no service is watched"
