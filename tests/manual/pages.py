@@ -12,7 +12,7 @@ from tests.tidy.sources import ROOT
 
 
 README = ROOT / "README.md"
-PAGES = (README, *sorted((ROOT / "man").glob("*.md")))
+PAGES = (README, *sorted((ROOT / "man").rglob("*.md")))
 INLINE = "inline"
 """The tag that stands for code inside a sentence."""
 TAB = "<Tab>"

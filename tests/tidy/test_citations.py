@@ -72,7 +72,7 @@ def _files(folder: Path) -> Iterator[Path]:
 def pages() -> dict[str, frozenset[str]]:
     """The project's manual pages with their headings, whether they are written in Markdown or generated."""
     found: dict[str, frozenset[str]] = {}
-    for path in sorted(MAN.glob("*.[1-8]*")):  # Pictures stand beside them.
+    for path in sorted(MAN.rglob("*.[1-8]*")):  # Pictures stand beside them.
         name, _, section = path.name.removesuffix(".md").rpartition(".")
         headings = re.findall(r"^(?:#{2,3}|\.S[hsHS]) \"?(.*?)\"?$", path.read_text(encoding="utf-8"), re.MULTILINE)
         page = f"{name}({section})"
@@ -165,7 +165,7 @@ def test_missing_references_are_found() -> None:
     assert missing_headings(f"{page}, Persist before") == [f"{page}, Persist before"]
 
 
-@pytest.mark.parametrize("path", sorted(MAN.glob("*.md")), ids=lambda path: path.name)
+@pytest.mark.parametrize("path", sorted(MAN.rglob("*.md")), ids=lambda path: path.name)
 def test_code_that_pages_name_exists(path: Path) -> None:
     """Files, tests, and the guards that the simulator can switch off."""
     text = path.read_text(encoding="utf-8")

@@ -95,7 +95,7 @@ def test_no_help_leads_into_pcs():
 
 
 REFERENCES: Final = {"hashell.1.md", "hashell-configure.7.md", "hashell-pcs.7.md"}
-PAGES: Final = [ROOT / "README.md", *(one for one in sorted(ROOT.glob("man/*.md")) if one.name not in REFERENCES)]
+PAGES: Final = [ROOT / "README.md", *(one for one in sorted(ROOT.glob("man/**/*.md")) if one.name not in REFERENCES)]
 
 
 def test_the_examples_of_the_manual_use_the_usual_way():

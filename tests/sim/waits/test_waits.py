@@ -32,7 +32,7 @@ from tests.sim.world import SimWorld
 
 pytestmark = pytest.mark.gate
 
-MANUAL: Final = Path(__file__).parents[3] / "man" / "hashelld-safety.7.md"
+MANUAL: Final = Path(__file__).parents[3] / "man" / "internals" / "hashelld-safety.7.md"
 INITDEAD_MS: Final = 10_000
 Scenario = Callable[[], None]
 SCENARIOS: Final[dict[str, Scenario]] = {}

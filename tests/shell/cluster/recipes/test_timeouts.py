@@ -7,7 +7,7 @@ import re
 from tests.labs.loopback import ROOT
 
 
-FILES = (*sorted(ROOT.glob("hashell/cluster/recipes/built_in/*.crm")), *sorted(ROOT.glob("man/*.md")))
+FILES = (*sorted(ROOT.glob("hashell/cluster/recipes/built_in/*.crm")), *sorted(ROOT.glob("man/**/*.md")))
 UNITS = [
     (file.name, statement)
     for file in FILES
