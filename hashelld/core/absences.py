@@ -6,6 +6,9 @@ them any more, the cluster does what it does without them: it fences the node, o
 A record may be out of date, so it is compared with the log before it keeps a node from being fenced: nothing is started
 on a node in maintenance, so the record is complete for as long as that maintenance has not been interrupted
 (hashelld-safety(7), A node may end in maintenance).
+
+After an interruption, the node counts as lost. In a cluster that relies on watchdogs for fencing, a daemon may end like
+this only with `maintenance-mode`, because it disarms its watchdog.
 """
 
 from __future__ import annotations

@@ -1,4 +1,10 @@
-"""Warns of disks and machines that are too slow for the timers (hashelld-safety(7), No fixed time decides)."""
+"""Warns of disks and machines that are too slow for the timers (hashelld-safety(7), No fixed time decides).
+
+It logs `node.slow` if three of the last five writes were too slow, and `election.late` if votes have not made a DC in
+time. Loops that are late by a third of `deadtime` leave no time to spare. A node may then apply `no-quorum-policy` just
+before it hears the new DC: if the first vote is split, or if it had only just joined, and so counts from its join.
+Handshakes, questions about attributes and cleanups wait for a slow peer for at least `deadtime`.
+"""
 
 from __future__ import annotations
 

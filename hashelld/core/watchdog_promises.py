@@ -8,6 +8,21 @@ stored promise).
   holds while every acknowledged configuration since that version binds the node, whatever the node has said since.
 - The promise passes to the node's next daemon, which starts nothing before it has armed the same watchdog.
 - Each node stores what its peers have promised, and tells a new DC when it joins.
+
+A configuration *binds* a node if `no-quorum-policy` is stop, suicide or fence, there is no `maintenance-mode` and no
+`two_node`, and the daemon may not end in the node's own maintenance. Further conditions, and their reasons:
+
+- A node promises only while its watchdog is armed. Nothing else stops its resources if the daemon hangs.
+- All entries that it has stored must bind it, or it could apply a maintenance after its promise.
+- Only a DC that has not reached the node since before its own entry may ignore that entry. A node that hears of a
+  maintenance but cannot answer keeps running.
+- The DC judges only after its barrier, and sends a lost node nothing. It could otherwise overlook a maintenance that
+  the last DC has acknowledged, or tell the node of one itself.
+- A node that expects a live migration resets itself when its time is up, or when it is told to end without a DC. The
+  resource could otherwise arrive after it has stopped all that it knows of.
+
+Without a promise, nothing is taken over until the node is back, a device has fenced it, or an administrator confirms
+that it is off. `status` and `cluster readiness` say so.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 The loop gives such a call a few milliseconds. That is nearly always enough, and quicker than a thread that competes
 with a busy loop for the interpreter. A call that takes longer goes on alone, and the next one gets another thread.
 Whatever it calls must release the interpreter's lock: `os.posix_spawn` and `os.getgrouplist` do not.
+
+The loop waits 10 ms for the start of an agent or the lookup of a user, and at most 100 ms for a file. After that, only
+this agent or shell is late.
 """
 
 from __future__ import annotations

@@ -2,6 +2,15 @@
 
 It writes nothing, so a full or frozen disk passes. Only errors of a device or file system count: a file that is missing
 or forbidden says nothing about its disk, and neither does a lack of handles, threads or memory.
+
+Each second, it reads a block of /bin/sh and of the state directory. Errors count when every look has had one for 2.5 s;
+so does a disk that has turned read-only. Such an error of the journal of agents counts at once.
+
+Not every failed write ends the node. One of a vote, an entry, an access token, its revocation or the acknowledgement of
+an incident does, because these are answered only when they are stored. An incident is written with the next of those. A
+lack of room for the journal, transient attributes or started devices only causes a warning, and lost lines of the log
+are counted. A daemon that cannot write its store, its socket, or the commands and folder of agents at its start does
+not join. It stops what an earlier one has left running, and exits.
 """
 
 from __future__ import annotations

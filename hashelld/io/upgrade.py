@@ -3,6 +3,9 @@
 The first daemon of a new version listens before it sends anything. If it ends then, the other nodes have not noticed
 it: for them, its node is still off, as the last daemon has left it. Once they have heard it, they would wait for it to
 join, and fence it when it ends.
+
+If a daemon that is too old is heard later, both sides only show each other that they are alive. It is not followed as
+DC, and not fenced after `node-pending-timeout`.
 """
 
 from __future__ import annotations

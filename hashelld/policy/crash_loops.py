@@ -2,6 +2,9 @@
 
 The step is planned as impossible, like a start without quorum. So only what needs the resource waits, and the
 transition ends. The node reports the end of the pause, which brings the next plan.
+
+Notifications still announce the start and the promotion: PAF repairs a crashed server only if it learns that this is a
+recovery.
 """
 
 from __future__ import annotations

@@ -5,6 +5,15 @@ That ends when it has failed, or when a recovery waits for it (`gains`). Any oth
 
 The node may no longer run it: a user may have moved it by hand. A copy that is *found* on another node is then held
 too, because a start elsewhere might be a second one. But it is monitored, and the hold ends when it fails or is lost.
+
+- A node with a held resource does not leave. It is still fenced when a ticket is lost, and reset by its watchdog
+  without quorum: others rely on these stops.
+- If a node cannot probe a stopped resource, that starts nowhere. If a recovery waits, the node gets a stop in place of
+  the probe, unless it is in maintenance. That stop leads to fencing like any other, even if this costs the quorum. If
+  no other node may run the resource, the node is spared, and what the resource needs is not restarted under it.
+- A held instance may have been promoted by hand. If no primary is found, none is promoted until the held standbys have
+  answered, stopped or been fenced. The same holds for one whose probe has failed.
+- All nodes keep a note of found copies, for the next DC.
 """
 
 from __future__ import annotations

@@ -9,6 +9,8 @@ or else of all nodes, that is the only one that is left after these steps:
 3. Those from which the device is banned, if there are any.
 
 If two devices are told the same and have different owners, one of them is wrong, so neither has an owner.
+
+A device is used only for its owner: also within a level, by a member that calls it for the DC, and for unfencing.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""How the shell announces that several nodes are about to leave (hashelld-safety(7), Nodes leave together)."""
+"""How the shell announces that several nodes are about to leave (hashelld-safety(7), Nodes leave together).
+
+It lists them in the transient attribute `#leaving` of the last one. The DC lets only those go that have asked. The
+attribute ends with its daemon, or a minute after the shell has last set it.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """What the old cluster's stores know of primaries (hashelld-safety(7), A lost primary is held).
 
 A backup from before a failover has the best score on the lost primary. Without the hold, that would be promoted.
+
+A restore has no present values of agents. So it leaves out the saved bans and holds, names the other saved values, and
+leaves the cluster in maintenance.
 """
 
 from __future__ import annotations

@@ -5,6 +5,9 @@
 - A DC that was elected without a quorum, by a force-start or a `two_node` claim, begins with the electorate of those
   that elected it: by the old one, it could acknowledge nothing. The confirmations that the others are off follow, so
   that a later DC knows of them, too.
+
+A file that names other voters later is reported, and not followed. A DC that withdraws its own change of the electorate
+replaces that entry, and all after it, with its first one.
 """
 
 from __future__ import annotations

@@ -17,6 +17,9 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
   an outage on the survivor.
 
 With fencing disabled, a claim succeeds after `takeover_delay`, and nothing keeps both nodes from continuing alone.
+
+A node that is not in sync waits for a force-start if its peer has lost data: the peer may have gone on alone, and
+forgotten it.
 """
 
 from __future__ import annotations

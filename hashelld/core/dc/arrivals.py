@@ -10,6 +10,9 @@ source is off, when its daemon restarts, and with a cleanup. A copy that nobody 
   may be set. So such a report is outdated once for each migration.
 - After an election, a join, a return or a confirmation that a node is off, the DC may have missed a migration. Each
   resource that may migrate, and that no online node reports as active, is then probed on all online nodes.
+
+If a migration does not go on, the copy on the target stops before the one on the source. A node that has lost the agent
+blocks the failover only if it expects a migration, or if the resource was unmanaged since its last probe.
 """
 
 from __future__ import annotations

@@ -4,6 +4,8 @@ Each node stores that a commit is acknowledged, and its messages wait for that w
 a stop would run at once, but its result and the order to start would leave only when the disks have answered.
 
 Only speed depends on this wait. Any news ends it, because the plan is then abandoned, and the next one does not wait.
+
+A member that never reports its writes is not waited for.
 """
 
 from __future__ import annotations

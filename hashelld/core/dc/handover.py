@@ -9,6 +9,8 @@ equally many, the one that is not the arbiter.
   own. It has lost no stored data, because such a node may not vote, and it is not leaving.
 - Heartbeats do not tell everything: a successor may not be elected, or find out only as DC that messages do not reach a
   node. So a node offers the role to the same daemon only a few times, until the cluster has come to rest.
+
+While votes are being changed, a quorum by the old or the new ones is enough for a handover in place of a fencing.
 """
 
 from __future__ import annotations

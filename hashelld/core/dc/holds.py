@@ -3,6 +3,9 @@
 - A promotion is ordered only when a quorum has stored its node as the primary, and the hold of the one that was lost.
 - A node leaves only when its clean demotion is stored: its history goes with it.
 - No plan is made while such a commit waits for its acknowledgement. It would probe a node that is about to be held.
+
+The DC keeps the holds in every commit except a release. An instance that is known to be running on a held node is
+stopped. A node that boots without quorum does not probe such a clone.
 """
 
 from __future__ import annotations

@@ -1,6 +1,10 @@
 """Keeps the records of devices that a node has survived (hashelld-safety(7), A wrong device stays distrusted).
 
 They are stored and passed on with the incidents. So they outlast all daemons, and a node without a DC can end one.
+
+A distrusted device is still called for a node that is heard. If that falls silent, the device is trusted for it again,
+and for all nodes if it is the survivor. `acknowledge DEVICE` also ends the distrust; time does not. A node that was
+away learns of a record when it joins, or within seconds of becoming DC.
 """
 
 from __future__ import annotations

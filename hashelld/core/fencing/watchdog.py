@@ -9,6 +9,10 @@ A watchdog counts only on a stored promise).
   reason to stop: it is told to reset itself, and is waited for.
 - It never counts with `two_node`: both nodes keep their resources while they claim, and each would take the other for
   reset.
+
+After failed devices, the whole wait lies after their failure. If it ends first, an agent that still acts against the
+target is killed. No watchdog follows the devices of a claim, a cut of access, or `node fence --off` for a connected
+node.
 """
 
 from __future__ import annotations

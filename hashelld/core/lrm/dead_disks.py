@@ -3,6 +3,11 @@
 Rule: the node looks only while it waits for the resource, that is during a hold, or during the stop of a unit that has
 no timeout. What it has seen counts only while that wait lasts, and while the resource is managed. A hold and a
 stop ask different questions (`disk_look`), so what was seen for the one never counts for the other.
+
+During a hold, the node looks every 4 s, and each second after an error. It looks at the working directory of the main
+process, at parameters that are absolute paths, at the mounts that the resource needs, and at a unit's
+`RequiresMountsFor=`. The disk is dead when every look for 2.5 s has found an error, or a file system that has turned
+read-only by itself. The monitor then fails with the path and the error, and a refused demote or stop fails at once.
 """
 
 from __future__ import annotations

@@ -3,6 +3,14 @@
 A boot or a person may start it at any time. No DC may probe it: a crashed database would count as failed, and its node
 be fenced; a running one would count as a second primary, and the healthy one be restarted. So the node looks by itself,
 and nothing of that enters its history. No plan sees these runs, and a stop that fails has no consequence.
+
+For PostgreSQL, the node reads `postmaster.pid`, because pgsql's monitor would let the old primary commit alone. Other
+agents are probed, and what they write is dropped. A standby is ignored. The probe of Redis fails if redis.conf lacks
+the agent's `unixsocket`: then only the guard of its unit helps.
+
+A primary that is found is critical. The node stops it, and the unit whose main process a PostgreSQL server is. A
+demotion may discard the old data, so it follows only if the agent refuses the stop. The node only reports the primary
+if no DC reports another one, if the clone is not managed or in maintenance, or after three stops within ten minutes.
 """
 
 from __future__ import annotations

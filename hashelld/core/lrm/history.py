@@ -1,4 +1,9 @@
-"""What a node remembers of its operations: newest results, what is running, failures, transient attributes."""
+"""What a node remembers of its operations: newest results, what is running, failures, transient attributes.
+
+After a cleanup, the DC no longer knows of a resource's monitors, so the node ends them at the next probe or change of
+the role. If one of them succeeds first, the resource is still probed: only the result of a probe outlasts the beginning
+of a stop, and shows later that parameters have changed.
+"""
 
 from __future__ import annotations
 

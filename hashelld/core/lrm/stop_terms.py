@@ -1,4 +1,8 @@
-"""Reads from the configuration how a resource is stopped. Each node does so itself, so it works under any DC."""
+"""Reads from the configuration how a resource is stopped. Each node does so itself, so it works under any DC.
+
+A stop and a demote get the longest timeout that they have had since the start. The exception is a stop that has had
+only its default: a timeout that is written for it applies at once, even if it is shorter.
+"""
 
 from __future__ import annotations
 

@@ -4,6 +4,9 @@ Now and then, a copy of a beat is padded to the MTU and sent just before it. The
 came without their copy, and tells the count in its own beats. A link that loses all packets is therefore not narrow.
 
 Being narrow never makes a node lost: TCP may use smaller packets than the MTU allows, and work well.
+
+`status` names a narrow link, and messages prefer another one. The DC does not hand over to a node whose links to a lost
+peer are narrow, too.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The shell can work out the same by itself, so the DC declines whenever an answer could hold up the cluster or the
 change. It keeps nothing of a forecast, and its own plans never use one.
+
+The DC answers only if it is idle and has exactly the state that the shell sees. The shell waits for at most a second.
+For a user whom access rights restrict, the shell always plans by itself.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The cluster's safety must not depend on them. So their messages need no DC, epoch or disk, are no sign of life,
 and make the node draw no conclusions. An incarnation and a serial say which report is the newest.
+
+A report also has the node's sight of the arbiter, links and ping nodes, and the fingerprints of its keys. The simulator
+gives these events their own random numbers, so a seed plays the same with and without them.
 """
 
 from __future__ import annotations

@@ -1,4 +1,19 @@
-"""How a daemon ends: it stops everything and tells the DC; without a disk or a DC, it still stops everything."""
+"""How a daemon ends: it stops everything and tells the DC; without a disk or a DC, it still stops everything.
+
+A DC that leaves hands over as soon as another voter has its whole log. It waits up to `initdead` for that. If no other
+voter stays, or the time is over, it ends without an entry in the log.
+
+A node with a broken disk (hashelld-safety(7), A node with a broken disk ends) exits with 1. With fencing it is then
+fenced, because it cannot say that it has left. It applies no further entries and carries out no order. When an order is
+overdue, the DC drops them all, and counts the node as not joined. The node falls silent:
+
+- when a stop fails or cannot be run, or an unmanaged resource remains, but not in maintenance;
+- at once if the disk with /bin/sh returns errors, and after `initdead` if only that of the state directory does;
+- after another `deadtime` if the disk has hung for `initdead`.
+
+Without fencing or a watchdog, it keeps beating until its resources are stopped, also in its own maintenance. Its next
+daemon may show an older version until it hears a DC: entries may have been applied with the write that failed.
+"""
 
 from __future__ import annotations
 

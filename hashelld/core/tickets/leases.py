@@ -6,6 +6,9 @@ next owner of the ticket. So each grant also has a *lease*, which is never writt
 - The DC that orders the grant makes it, and sends it with its entries. A new DC gets it from the nodes that join.
 - It runs on the boot clock, and can only get shorter (hashelld-safety(7), A grant ends by itself).
 - A daemon leaves it for the next one, but a boot loses it (hashelld-safety(7), A grant does not outlive the site).
+
+A lease begins with the time that was left at the grant, by the clock of the DC or of booth's node, whichever is ahead.
+A grant without `expires` has no end, and deletes an earlier `expires`.
 """
 
 from __future__ import annotations

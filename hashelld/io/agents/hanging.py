@@ -2,6 +2,11 @@
 
 Rule: a killed process finishes the system call in which it hangs, such as a mount. So while an agent hangs that changes
 a resource, no other agent can tell that this resource is stopped (hashelld-safety(7), An agent that cannot be killed).
+
+An agent gets SIGTERM at its timeout, and SIGKILL 2 s later. After another 2 s, the timeout is reported. If the agent
+changes a resource, the other operations of that resource wait, and may time out. A stop or demotion runs at once, but
+counts only when it has run again afterwards. Other agents that hang hold up nothing. A new daemon takes them all over
+from the journal, and does not start if that does not say what one of them changes.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 To the rest of the daemon, an agent that waits is a slow agent: it can be killed. Unless it is a monitor, it is given up
 after its timeout. If it starts, it gets its whole timeout, because the resource is not to blame for the wait: a stop
 that timed out would get the node fenced. Only a fence agent gets just the rest, as other nodes wait no longer for it.
+
+With `realtime`, all threads that share Python's lock have real-time priority. Agents must not inherit it, so a thread
+starts them, and the loop waits for it only briefly.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 A generator in /etc gives each guarded unit a condition: its permit has to exist. Unlike plain drop-ins, a generator
 can notice that hashell has been removed or downgraded, and then guards nothing.
+
+The guard changes only with a DC, and after the boot has finished. A resource's units are permitted for as long as the
+node has a record of its start. Files of systemd are read again only after one has changed, and none on a mount of the
+cluster or of the network.
 """
 
 from __future__ import annotations

@@ -2,6 +2,10 @@
 
 Rule: nothing is written before the store is known to be whole, and the mark stays until its successor knows of the
 damage. So a crash at any step ends in the same verdict.
+
+After damage, the node neither votes nor founds a cluster until it has the log of a DC, or an administrator forces a
+start. It could otherwise create an empty cluster while its resources keep running. A node that has lost its whole state
+directory is like a new one.
 """
 
 from __future__ import annotations

@@ -3,6 +3,12 @@
 Rule: that is no reason to interrupt a healthy copy. Only that node gets a stop. Until it succeeds, the resource starts
 on no other node, so the healthy copy stays where it is. If it may not, the node is fenced first. Without a healthy
 copy, the history counts like any other.
+
+The rule does not hold for clones, with another `multiple-active`, or with a written `on-fail`. A member of a group
+whose probe and stop have failed does not keep the members before it from starting.
+
+A node that was fenced for the resource repeats a failing probe until it works. Its reboot proves the stop meanwhile,
+but not for the probes after a cleanup or a maintenance.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 A probe may find a resource active where it should not be, and then everything is planned again. Until this is known,
 nothing is stopped just because of a start that may not happen.
+
+On hashelld, stops also wait for probes inside groups and clones that seem to be inactive. Pacemaker does not wait for
+those.
 """
 
 from __future__ import annotations

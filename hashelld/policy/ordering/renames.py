@@ -5,6 +5,14 @@ new id starts on one node while the old one still runs on another.
 
 Nothing says that two ids are one service: a history has only the agent and a digest of the parameters. So the longer a
 wait may last, the more alike the two have to be. Everything follows from the histories, so a new DC goes on alike.
+
+- While a deleted resource stops, every new one waits, also if it comes a commit later.
+- If it cannot stop, new resources with the same type of agent wait, and `status` names them.
+- With `stop-orphan-resources=false`, the start of one with the same agent and parameters waits. So does a resource that
+  has the former agent and parameters of another.
+
+After the stop, those that a probe had found running on that node are probed again. So a service that had both ids for a
+while is started again.
 """
 
 from __future__ import annotations

@@ -13,6 +13,9 @@ The same holds for a node that joins, and for one whose daemon is restarting: wh
 and so is everything that needs it.
 
 This does not concern histories of Pacemaker: Pacemaker makes no plan before all actions have ended.
+
+What the resources of a joining node may need is not stopped or demoted until the node has reported and its probes have
+ended.
 """
 
 from __future__ import annotations

@@ -1,4 +1,13 @@
-"""What has to stay as it is, because a resource that needs it cannot stop (hashelld-policy(7), Stuck resources)."""
+"""What has to stay as it is, because a resource that needs it cannot stop (hashelld-policy(7), Stuck resources).
+
+- Without fencing, or with `on-fail=block`, a stuck instance of a clone keeps only the instances of other clones on its
+  node, and only with `interleave`.
+- A promoted instance that cannot be demoted is not stopped, and no other takes its role. Nor is an instance promoted
+  beside a stuck one whose demote or probe has failed.
+- Other resources still stop in their order, which Pacemaker forgets then: what needs a promoted instance stops before
+  the demote.
+- What has to stay counts as unmanaged, so that nothing restarts together with it again and again.
+"""
 
 from __future__ import annotations
 

@@ -8,6 +8,12 @@ See hashelld-safety(7), A plan that fails changes nothing, and A slow plan is ch
   out, or be tried without a rest.
 - No kind of change can outdate all plans. Answers to orders come to an end, because nothing is ordered meanwhile.
   Commits wait if they keep coming. What nodes report again and again counts as having come just after the plan.
+
+While plans fail, `node fence` and `cluster stop` are refused, but a confirmation is taken. A daemon that is told to end
+waits for a plan, and logs why. The survivor of a pair still fences its peer. A node's own plans and the check of a
+commit get only a few seconds of processor time, and a commit whose check fails is refused.
+
+After a report that counts as late, the DC orders the actions that are ready, abandons the plan, and plans again.
 """
 
 from __future__ import annotations

@@ -3,6 +3,8 @@
 Rule: it waits up to `deadtime` for the link. It puts the address back only if it has seen it in its last run, the node
 follows a DC, and the resource is managed. So it only restores what the cluster counts on, and never undoes what a
 person has done to take the address elsewhere. A stop ends all monitors first.
+
+The permission to put an address back lapses after `deadtime`, and a probe never has it.
 """
 
 from __future__ import annotations

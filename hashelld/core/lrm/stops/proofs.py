@@ -6,6 +6,20 @@ resource either. The record of the instance says which processes count, so a cle
 
 The stop of a mount always needs a proof (A disk is free before another node mounts it). Its agent sees only one mount
 namespace, but the kernel writes to the disk until the last mount and the last open file are gone.
+
+Which processes count, and what a stop does to them after its agent:
+
+- After a start that has failed, timed out or lost its daemon: those with the mark of that start, and their descendants.
+  They get SIGTERM, and SIGKILL 5 s before the timeout, or after 5 s if they all ignore SIGTERM and save nothing. This
+  ends when a probe or monitor finds the service running.
+- After a stop that has failed or lost its daemon: the main process that systemd, a monitor or a pid file named before
+  that stop. It gets no signal. One that the pid file already named before the start may be shared, and does not count.
+- If none was named: those with the mark of the resource. They get one SIGTERM if the agent has succeeded, which ends a
+  side process and lets a server finish its work. SIGKILL follows when the stop was repeated for ten minutes, but not
+  while a user has the resource stopped.
+
+The last two end with a new start, or when a recurring monitor succeeds after a cleanup. An ordered stop waits for the
+processes until its timeout. Probes and monitors send no signal, and what is unmanaged gets none.
 """
 
 from __future__ import annotations

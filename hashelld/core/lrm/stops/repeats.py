@@ -2,6 +2,9 @@
 
 The node does that without an order, and reports only a success. So the failure stays in every plan's view, and a
 fencing that has become useful does not wait for a stop that hangs again.
+
+The pauses grow from 5 to 30 s, and the stop is repeated only while the resource is managed. `failure-timeout` does not
+end the block. A success calls a fencing off only if the node had seen a process of the resource, and none is left.
 """
 
 from __future__ import annotations

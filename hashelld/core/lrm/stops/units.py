@@ -3,6 +3,10 @@
 The limit then stays, because the service is down even if the fault heals. Only a planned stop gets systemd's time back
 when the quorum returns. A unit that has failed, and whose data are on a dead device, cannot save anything. Only its
 stop fails before the limit.
+
+A device is dead after 10 s in which the file system has had errors, and the device under it could not be read or was
+gone. None of the unit's other paths may be on a disk that works. A network share does not count, nor does a file system
+that is still shut down after a passing error.
 """
 
 from __future__ import annotations
