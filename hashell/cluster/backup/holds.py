@@ -4,6 +4,8 @@ A backup from before a failover has the best score on the lost primary. Without 
 
 A restore has no present values of agents. So it leaves out the saved bans and holds, names the other saved values, and
 leaves the cluster in maintenance.
+
+The backup's own holds are not restored, nor those of a store that is older than the backup.
 """
 
 from __future__ import annotations

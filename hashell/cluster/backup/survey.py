@@ -2,6 +2,9 @@
 
 A store of the old cluster that stays on a machine could make that cluster active again, beside the new one. So every
 machine that may have one is looked at: the nodes of the backup, and those that the present files name besides.
+
+Nodes of the second kind get their stores set aside and hashelld disabled. Other clusters on an arbiter's machine are
+not affected. Not even --force accepts a running daemon, or a node that cannot be checked.
 """
 
 from __future__ import annotations

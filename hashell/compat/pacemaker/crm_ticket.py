@@ -1,4 +1,7 @@
-"""`crm_ticket`: the tickets of a site, as people and boothd read and change them."""
+"""`crm_ticket`: the tickets of a site, as people and boothd read and change them.
+
+The cluster sets `last-granted`. `granted` and `standby` are always `true` or `false`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""`crmadmin`: whether the daemon of a node works, and which node is DC."""
+"""`crmadmin`: whether the daemon of a node works, and which node is DC.
+
+--status waits up to 30 seconds for another node's heartbeat, whatever --timeout says.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""`stonith_admin`: fence a node and wait until it is off, the history of fencing, and the devices."""
+"""`stonith_admin`: fence a node and wait until it is off, the history of fencing, and the devices.
+
+For --unfence, or a node that is already considered off, this machine calls the devices.
+"""
 
 from __future__ import annotations
 

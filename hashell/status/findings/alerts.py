@@ -1,4 +1,8 @@
-"""Alerts that reach nobody."""
+"""Alerts that reach nobody.
+
+The finding ends when a call for that recipient succeeds on that node, the alert is changed or deleted, or the node's
+daemon restarts. Pacemaker only logs such failures.
+"""
 
 from __future__ import annotations
 

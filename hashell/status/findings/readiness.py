@@ -1,4 +1,7 @@
-"""Findings from the plans for each loss. They add only what the quick findings about protection have not told."""
+"""Findings from the plans for each loss. They add only what the quick findings about protection have not told.
+
+Beside a critical finding, `check`, `cluster health` and the web UI say "Not ready" even if each loss would be survived.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""When a failed fencing or unfencing is tried again: after growing pauses, and without a log of equal failures."""
+"""When a failed fencing or unfencing is tried again: after growing pauses, and without a log of equal failures.
+
+`node fence` or a change to a device begins the next attempt at once. Equal failures are also alerted only once.
+"""
 
 from __future__ import annotations
 

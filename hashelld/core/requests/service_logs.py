@@ -1,6 +1,9 @@
 """Reads what a service has printed, for `resource logs`.
 
 The reader is a program that runs like the service's agent. So nothing waits for it, and its secrets are masked.
+
+So restricted users do not see the lines either. A `logfile` is read as the program's `user`, and is followed across
+logrotate's copytruncate.
 """
 
 from __future__ import annotations
