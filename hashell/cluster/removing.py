@@ -2,6 +2,8 @@
 
 The node leaves the cluster before its machine loses its files, and the files of the others name it until the end: they
 have its address. Where this shell cannot work on the machines, it changes only the configuration and the votes.
+
+On the node's machine, sbd is stopped, too. Its SBD slot stays allocated. The last node of a pair keeps two_node.
 """
 
 from __future__ import annotations

@@ -62,7 +62,7 @@ class Use(NamedTuple):
 
 
 def killed_nginx(day: Day, _node: str) -> Damage:
-    """With its worker, which the agent would leave running: see hashell-fencing(7)."""
+    """With its worker, which the agent would leave running: see hashell-production(7)."""
     for node in day.stack.names:
         day.stack.run(node, "sh", "-c", f"test ! -e {site.PID_FILE} || kill -s KILL -- -$(cat {site.PID_FILE})")
     return Damage(has_played_out=day.stack.is_idle)

@@ -1,4 +1,7 @@
-"""Gives the hashelld.toml of all nodes another arbiter or quorum disk, as `cluster reconfigure` gives them timers."""
+"""Gives the hashelld.toml of all nodes another arbiter or quorum disk, as `cluster reconfigure` gives them timers.
+
+If a restart fails, the old files are restored.
+"""
 
 from __future__ import annotations
 

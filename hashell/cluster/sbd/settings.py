@@ -82,6 +82,9 @@ def _parsed(text: str) -> SbdFile:
 def for_hashelld(text: str, *, disks: Sequence[str] = (), watchdog: str = "", name: str = "") -> str:
     """The file for an sbd that does not look for Pacemaker; with these disks, watchdog and name, if they are given.
 
+    It sets SBD_PACEMAKER=no, SBD_SYNC_RESOURCE_STARTUP=no, and SBD_DELAY_START=yes unless that is a time. A node whose
+    host name differs from its name gets `-n NODE` in SBD_OPTS.
+
     All other lines stay. `Refused` if they would overrule what is wanted.
     """
     before, found = settings_of(text), _parsed(text).values

@@ -2,6 +2,7 @@
 
 The login's own shell, which may be fish or csh, gets only the command that starts sh. All else is standard input, which
 other users cannot see. It stands in braces, so nothing runs before all has arrived, and no command can read the rest.
+The login may print a banner.
 """
 
 from __future__ import annotations

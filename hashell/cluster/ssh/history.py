@@ -1,6 +1,7 @@
 """What earlier commands have learnt about the logins to a machine. It is kept until this machine reboots.
 
-It only orders and paces the logins, so a lost or outdated file does no harm.
+It only orders and paces the logins, so a lost or outdated file does no harm. Root keeps the files in
+/run/hashell-ssh, and other users in $XDG_RUNTIME_DIR.
 """
 
 from __future__ import annotations

@@ -6,6 +6,8 @@ A command opens one connection, and another only if that has ended. It must not 
 - A login waits if sshd would shut the address out for refusing it, too.
 - If the machine shuts it out nevertheless, the command says so, pauses once, and tries again. A machine that is off, or
   whose sshd does not run, causes no pause.
+- After a pause that has not helped, commands make none for ten minutes. One that begins during a pause waits only for
+  the rest of it.
 """
 
 from __future__ import annotations

@@ -164,7 +164,7 @@ class Story:
             self._maintain(self._break, *self._random.choice(((), (), (self._kill,), (self._restart_daemon,))))
 
     def _break_after_move(self) -> None:
-        """Only the old node refuses. A copy that no agent has ever seen is a known way to two: hashell-fencing(7)."""
+        """Only the old node refuses. A copy that no agent has seen is a known way to two: hashell-production(7)."""
         if self._fault.is_of_store:
             self._break()
             return
