@@ -44,8 +44,6 @@ MEANT: Final = {
     ("hashell/grammar/search.py", "configure set"): "an option of an operation",
     ("hashelld/model/names.py", "configure delete"): "a node that no machine can be",
     ("hashelld/cib/procedures.py", "configure delete"): "a set of properties",
-    ("hashell-maintenance.7.md", "configure delete"): "a set of properties",
-    ("hashell-tools.7.md", "pcs"): "the page is about such programs",
 }
 """Where a command is named for something that the usual one does not do."""
 

@@ -74,7 +74,7 @@ def test_each_advice_names_a_command_of_hashell(program: str):
 @pytest.mark.parametrize("program", [name for name in EXAMPLES if name != "crm_master" and not name.startswith("hb_")])
 def test_the_manual_lists_what_is_carried_out(program: str):
     known = declaration_of(program)
-    manual = (ROOT / "man" / "hashell-tools.7.md").read_text()
+    manual = (ROOT / "man" / "hashell-pacemaker.7.md").read_text()
     commands, options = re.findall(rf"^\| `{program}` \|(.*)\|(.*)\|$", manual, re.MULTILINE)[0]
     assert set(re.findall("`(.*?)`", commands)) == {known.shown(name) for name in known.commands if name}
     read = {name for one in known.commands.values() for name in one.reads} - {HELP, VERSION, *known.commands}
