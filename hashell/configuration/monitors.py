@@ -1,4 +1,8 @@
-"""The operations that agents advise, and the monitors that a typed primitive gets from them."""
+"""The operations that agents advise, and the monitors that a typed primitive gets from them.
+
+Units, scripts and agents that are not installed on this machine are monitored every 20 s, and fencing devices every 60
+s.
+"""
 
 from __future__ import annotations
 

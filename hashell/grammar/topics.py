@@ -237,7 +237,7 @@ TOPICS: Final = (
              "resource tree"),
             ("Delete a constraint", "constraint delete order-apps-web-mandatory"),
         ),
-        manual="hashell-concepts",
+        manual="hashell-constraints",
     ),
     Topic(
         name="rules",

@@ -5,6 +5,14 @@ shuts down: only the cluster knows the order in which resources move away.
 
 The exit code of systemctl only says that a job is done. A start is done when the program was forked, or when a
 condition was not met; a stop is done when systemd has given up. So the state of the unit afterwards decides.
+
+A start fails if the unit is masked, has reached its start limit, or has an unmet condition or dependency. A stop fails
+if a mount is busy or a process remains, but not for a failed `ExecStop=` alone. With `KillMode=process` or `none`, only
+the main process counts.
+
+The stop of a socket, timer or path also stops the service that it has activated, unless that is a resource itself. A
+probe that finds this service running without its trigger reports a failure. The stop of a target stops only its
+`PartOf=` units.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 systemd gives each run of a unit an invocation id. That keeps out the earlier runs, and also the recovery, which may
 have begun before the journal is read.
+
+The journal of a `LogNamespace=` is not read, nor are a service's own log files.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """The one table of settings with which a resource or a device loses data, runs twice, or gives a password away.
 
 A change that brings one in needs --force. A configuration that has one already can be changed in any other way.
+
+`undo`, `configure rollback` and `revert`, and the `load` of a CIB that Pacemaker has run only warn.
 """
 
 from __future__ import annotations

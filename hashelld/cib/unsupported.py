@@ -1,6 +1,10 @@
 """Finds the objects of a configuration that hashelld cannot run, by the table in `hashelld.model.agents.unsupported`.
 
 No rule is evaluated: a value that a parameter may have on some node, or at some time, counts always and everywhere.
+
+Such a resource is shown as stopped and blocked even if somebody starts it by hand; `resource stop` silences that
+finding. A running resource that is changed into one is stopped with its former definition. If that stop fails, it is
+blocked until a cleanup.
 """
 
 from __future__ import annotations

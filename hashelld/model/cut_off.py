@@ -1,4 +1,7 @@
-"""How a node tells the cluster that it is cut off from the network of some addresses: by a transient attribute."""
+"""How a node tells the cluster that it is cut off from the network of some addresses: by a transient attribute.
+
+The addresses then move, and no failure is counted.
+"""
 
 from __future__ import annotations
 

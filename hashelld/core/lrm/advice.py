@@ -4,6 +4,8 @@
 - An agent is asked beside its probe, long before a failover needs the answer. An operation waits for it only if the
   agent's file is new or has changed, and only briefly.
 - An unusable answer changes nothing: the last advice stays, or else the default.
+
+A recommendation counts up to a day. The agent finds its timeout in `OCF_RESKEY_CRM_meta_timeout`.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Rule: one thread takes all steps, in the order in which they are due. So a start that was given up cannot add its
 address after the stop that follows it, however long the kernel has held it up.
+
+A start does not wait for a link. If it has failed for that reason, the resource's failures on this node are cleared
+when the link returns, provided that the start has the default `on-fail=restart`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,15 @@
-"""Compares resources with the units of this machine: which of those to guard, and what else a boot starts."""
+"""Compares resources with the units of this machine: which of those to guard, and what else a boot starts.
+
+These are not guarded, but reported if a boot would start them:
+- A unit, script or rc.local that starts the server or mounts the disk among other things, or only looks like the same
+  server.
+- Another device at the mount point, and the same device at another mount point while it is mounted there.
+- A guest with libvirt's autostart.
+- ssh and D-Bus. Of a clone without a primary, also mounts, and units that the network, the early boot or an enabled
+  unit needs.
+- A resource that `resource-discovery` keeps from being probed on the node.
+- Every new resource, if the daemon cannot write to /etc/systemd.
+"""
 
 from __future__ import annotations
 

@@ -7,6 +7,8 @@ stop fails before the limit.
 A device is dead after 10 s in which the file system has had errors, and the device under it could not be read or was
 gone. None of the unit's other paths may be on a disk that works. A network share does not count, nor does a file system
 that is still shut down after a passing error.
+
+The limit is 100 s, counted from when the recovery begins to wait. On a dead device, the stop fails after about 13 s.
 """
 
 from __future__ import annotations
