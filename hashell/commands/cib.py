@@ -74,7 +74,7 @@ def cib_use(session: Session, shadow: ShadowOrLive = "") -> Outcome:
 
     The switch lasts until this shell ends. With `live`, or without a name, it switches back to the cluster.
 
-    On the command line, --shadow NAME does it for one command: `hashell --shadow test configure show`.
+    For one command, use `hashell --shadow NAME`.
     """
     if shadow == LIVE and LIVE not in session.shadow_names():
         shadow = ""
@@ -123,10 +123,7 @@ def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSec
 
 @command(LEVEL, "preview", aliases=("simulate",), examples=("cib preview", "cib preview test"))
 def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Show what a commit of a shadow would do, and why.
-
-    Nothing is changed.
-    """
+    """Show what a commit of a shadow would do, and why."""
     name, saved = _meant(session, shadow)
     return _foreseen(session, name, saved)
 

@@ -55,8 +55,8 @@ ConstraintRef = Annotated[
 def constraint_list(session: Session, *resources: ResourceRef) -> Outcome:
     """List the constraints, each with its meaning.
 
-    With resources, it lists those that concern them. `constraint` alone does the same as `constraint list`.
-    One whose time is over, such as a ban for an hour, is marked as expired.
+    With resources, it lists those that concern them. `constraint` alone does the same as `constraint list`. One whose
+    time is over, such as a ban for an hour, is marked as expired. See hashell-constraints(7).
     """
     from hashell.configuration.constraint_words import constraint_table
 
@@ -80,7 +80,7 @@ def constraint_location(session: Session, *words: LocationWord) -> Outcome:
     EXPRESSION. The score is INFINITY by default. A resource then returns to the node that it prefers as soon as it can,
     and never runs on one that it avoids.
 
-    Without words, the command lists the location constraints.
+    Without words, the command lists the location constraints. See hashell-constraints(7).
     """
     return _shown_or_changed(session, "location", Location, words)
 
@@ -102,7 +102,7 @@ def constraint_colocation(session: Session, *words: ColocationWord) -> Outcome:
     by default: RESOURCE then runs only where OTHER runs. With -INFINITY it never runs there.
 
     For several resources, write set RESOURCE …. To delete the constraint, write delete RESOURCE OTHER. Without words,
-    the command lists the colocations.
+    the command lists the colocations. See hashell-constraints(7).
     """
     return _shown_or_changed(session, "colocation", Colocation, words)
 
@@ -124,7 +124,7 @@ def constraint_order(session: Session, *words: OrderWord) -> Outcome:
     stops before it. With kind=Optional, that holds only when both start or stop anyway.
 
     For several resources, write set RESOURCE …. To take a resource out of all orders, write delete RESOURCE. Without
-    words, the command lists the orders.
+    words, the command lists the orders. See hashell-constraints(7).
     """
     return _shown_or_changed(session, "order", Order, words)
 

@@ -1,4 +1,7 @@
-"""The command `demo`: a cluster to try, on this machine, without root; and at its prompt, what breaks its nodes."""
+"""The command `demo`: a cluster to try, on this machine, without root; and at its prompt, what breaks its nodes.
+
+If the node that the demo's shell is connected to dies, the shell connects to another.
+"""
 
 from __future__ import annotations
 
@@ -77,8 +80,8 @@ def demo(
     With --script, it runs a scenario instead and times each step. With --as, it imports an example configuration of
     other cluster software, runs that software's commands, and kills a node.
 
-    At the demo's prompt, `demo` lists the nodes. If the node that you are connected to dies, the shell connects to
-    another. With fencing on, a simulated power switch reboots any node that is killed or cut off.
+    At the demo's prompt, `demo` lists the nodes. With fencing on, a simulated power switch reboots any node that is
+    killed or cut off.
 
     The demo does not change your machine and calls neither systemctl nor ssh: `cluster start` and `cluster stop` act on
     the demo's daemons. Only hashell's own agents and the dummy agents really run. Other agents are replaced by stubs,

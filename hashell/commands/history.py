@@ -101,8 +101,6 @@ def history_log(
 
     With ids, it shows only changes of these objects. Without, it also shows commands that change no configuration, such
     as `cluster run`; one that is repeated between two changes is shown once. -1 and -2 in other commands skip these.
-
-    Agents change the configuration, too. Their commits are shown with --agents.
     """
     typed = " ".join(ids)
     if typed.startswith("-") and is_number(typed[1:]):  # As in `git log -5`.
@@ -182,7 +180,7 @@ def history_show(
 ) -> Outcome:
     """Print the configuration as of an earlier change.
 
-    With ids, it prints only these objects. -2 is the second newest change.
+    With ids, it prints only these objects.
     """
     entries = all_entries(session, version)
     cib, unknown = at_version(entries, find(entries, version), session.live.cib)
@@ -273,10 +271,7 @@ def history_transition(session: Session, version: VersionRef | None = None) -> O
 
 @command(LEVEL, "latest", examples=("history latest",))
 def history_latest(session: Session) -> Outcome:
-    """Show what the cluster did last, once it is idle.
-
-    It waits until the cluster is idle.
-    """
+    """Show what the cluster did last, once it is idle."""
     if session.client.has_cluster:
         from hashell.planning.waiting.wait import settle_all
 
@@ -288,7 +283,7 @@ def history_latest(session: Session) -> Outcome:
 def history_info(session: Session) -> Outcome:
     """Show the source, extent and filters of the history.
 
-    Every command reloads the history, so there is no need to refresh it.
+    Every command reloads the history.
     """
     entries, status, window = all_entries(session), session.status(), session.window
     operations = sum(len(view.status.operations) for view in status.nodes)
@@ -331,7 +326,7 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
 def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome:
     """Hide entries that match a regular expression.
 
-    The filter applies until this shell exits. `clear` removes all filters. Without an argument, the command lists them.
+    The filter applies until this shell exits. Without an argument, the command lists the filters.
     """
     hidden = session.window.hidden
     if pattern == CLEAR:

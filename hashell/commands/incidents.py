@@ -1,4 +1,8 @@
-"""The commands of the level `history` that show incidents: failures, outages, fencings, and lost nodes."""
+"""The commands of the level `history` that show incidents: failures, outages, fencings, and lost nodes.
+
+In `history outages`, a group is one row however often the cluster tries to start it meanwhile. So is a crash loop in
+which the resource never works for more than a second.
+"""
 
 from __future__ import annotations
 
@@ -56,8 +60,7 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
     started again. Resources that you stopped yourself are not listed. For a clone, an outage begins when no instance
     works; for a promotable clone, when none is promoted.
 
-    A group is one row, however often the cluster tries to start it meanwhile, and so is a crash loop in which the
-    resource never works for more than a second. Planned interruptions, such as by standby, a move, a restart or a node
+    A group is one row, and so is a crash loop. Planned interruptions, such as by standby, a move, a restart or a node
     that leaves, are listed apart. With --json, each member of a group and each crash is listed, with its service and
     is_planned.
     """

@@ -19,7 +19,7 @@ def mon(session: Session) -> Outcome:
 
     The arrow keys select a node or a resource, and Enter shows its details. `/` filters the list, `:` runs any command,
     and `?` lists all keys. The latest events appear below the list. A list that does not fit is folded as in `status`;
-    the selected service unfolds.
+    the selected service unfolds, and `p` shows all findings.
 
     `s` toggles standby for a node. `u` starts a resource, `x` stops it, `r` restarts it, `m` moves it, `f` moves it
     back home, and `c` cleans it up. Each of these keys shows the command and its effect, and asks for confirmation.

@@ -121,10 +121,7 @@ def options_output(session: Session, colours: Output) -> Outcome:
 
 @command(LEVEL, "wait", examples=("options wait on",), changes=True)
 def options_wait(session: Session, state: OnOff) -> Outcome:
-    """Choose whether every change waits, as with --wait.
-
-    A change then waits until it has taken effect.
-    """
+    """Choose whether every change waits, as with --wait."""
     return _set(session, "wait", "on" if state else "off")
 
 

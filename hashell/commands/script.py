@@ -104,7 +104,7 @@ def script_list(session: Session) -> Outcome:
 def script_show(session: Session, script: ScriptName) -> Outcome:
     """Show the parameters of a recipe, and what it creates.
 
-    The output includes the recipe's preconditions and statements.
+    It also shows the recipe's preconditions.
     """
     recipe = find_recipe(script)
     width = max((len(one.name) for one in recipe.parameters), default=0)

@@ -83,8 +83,8 @@ def status(session: Session, *words: ViewOrName, watch: Flag = False) -> Outcome
     Name resources, nodes, tags or patterns to see only these, and the problems that concern them, their groups, what
     they need, their nodes or the whole cluster. The words below come before a resource or node of the same name.
 
-    At a terminal, the status is folded to fit the screen: first what is well, then the lesser problems. Nothing is
-    folded in a pipe or file, with --json, or if you give a name or a word that asks for details, such as `full`.
+    At a terminal, the status is folded to fit the screen. Nothing is folded in a pipe or file, with --json, or if you
+    give a name or a word that asks for details, such as `full`.
 
     With --watch, the status is updated until you press Ctrl-C. While the daemon does not answer, it says NOT CURRENT.
     """

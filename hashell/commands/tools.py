@@ -39,7 +39,7 @@ def tools_install(session: Session, directory: Directory, *programs: Name, dry_r
     """Install compatibility commands, such as crm_mon.
 
     By default, all programs that `tools list` shows are written to the directory. They act on this cluster and use the
-    output format of the originals. See hashell-tools(7).
+    output format of the originals. See hashell-pacemaker(7).
 
     On a Pacemaker cluster, Pacemaker's own commands are skipped. A file that hashell did not write is kept, and the
     exit code is then 1.

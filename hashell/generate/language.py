@@ -13,9 +13,7 @@ prompt, in `configure show` and `configure edit`, and in files for `apply` and `
 - Spaces separate words. Text in single quotes is literal. In double quotes, escape a double quote or a backslash with
   a backslash.
 - A line that begins with `#` is a comment.
-- Files are UTF-8, with or without a byte order mark or CR LF. In a comment, any other byte becomes U+FFFD.
-- Outside quoted text, typographic quotes and dashes copied from a web page are read as plain ones. Ambiguous input is
-  refused with its line and column.
+- Files are UTF-8. Outside quoted text, typographic quotes and dashes are read as plain ones.
 - A value may contain tabs and newlines, written as `$'a\tb\n'`. All other control characters are refused.
 """
 RULES: Final = r"""
@@ -188,27 +186,22 @@ it is anchored with `^` and `$`. `\<`, `\>`, `\b`, `\w` and `\s` work as they do
 location webs /^web[[:digit:]]+$/ -inf: node3
 ```
 
-hashelld also accepts Python syntax, such as `\d` or `(?!…)`. Pacemaker does not, so `configure verify` reports it. A
-pattern that mixes both, such as `[[:alpha:]]\d`, is read as POSIX.
-
-The time for matching is limited; see [hashell-limits(7)](hashell-limits.7.md).
+hashelld also accepts Python syntax, such as `\d` or `(?!…)`. Pacemaker does not, so `configure verify` reports it. The
+time for matching is limited; see [hashell-limits(7)](hashell-limits.7.md).
 """
 OLD: Final = """
 When you load or type a setting that current versions of Pacemaker reject, hashell converts it and prints a notice. For
 example, `expected-quorum-votes` is dropped, and `default-resource-stickiness` becomes
 `rsc_defaults resource-stickiness`. Other old spellings (`ms`, `Master`) still work; `configure upgrade` replaces them.
 
-A CIB file keeps its schema (`validate-with`) as long as its contents are valid under that schema. Otherwise, hashell
-sets the oldest schema that allows them.
+A CIB file keeps its schema (`validate-with`), unless its contents need a newer one.
 """
 PROPERTIES: Final = """
 Some properties have several names. Setting one name updates the others in the same set, and removing one removes them
 all. An invalid value is treated as the default.
 
-The other names with hyphens are those of Pacemaker 3.0.2, and win as they do there. If you enter or load two names with
-different values, both get the value of the new one, with a warning. Older versions of Pacemaker ignore the new names,
-and so does the shell in XML with their `dc-version`. Only in a conflict that hashelld has already stored does the name
-in the first column win. `verify` reports it; set the property again to end it.
+The other names with hyphens are those of Pacemaker 3.0.2, and older versions ignore them. If you give two names
+different values, the new name wins, with a warning. If `verify` reports a stored conflict, set the property again.
 
 If several sets define a property, `cib-bootstrap-options` wins, then the set with the highest score, then the last set.
 
@@ -220,4 +213,46 @@ IGNORED: Final = """
 hashelld accepts and stores the following Pacemaker options, but ignores them. `configure verify` and `commit` warn if
 one of them differs from its default, except in a CIB file, which may be meant for Pacemaker. `help NAME` shows the
 meaning of an option. Each item explains what hashelld does instead:
+"""
+DEVICES: Final = """
+These `params` of a fencing device are read by hashelld, and are not passed to the agent. ACTION is `reboot`, `off`,
+`on`, `list`, `status` or `monitor`, as in `pcmk_off_timeout`.
+"""
+DEVICE_PARAMETERS: Final = (
+    ("`pcmk_host_list`", "", "The nodes that the device can fence, separated by spaces, commas or semicolons."),
+    ("`pcmk_host_map`", "",
+     'Nodes that the device can fence, with their plugs: `"node1:1;node2:2"`. '
+     "By default, a node's plug is its name."),
+    ("`pcmk_host_check`", "The first method that the device supports",
+     "How to decide whether the device can fence a node. `static-list`: the two parameters above. `dynamic-list`: the "
+     "agent's `list`, cached for a minute. `status`: the agent reports the node's state. `none`: every node. A device "
+     "that does not answer is skipped."),
+    ("`pcmk_host_argument`", "`plug`; `port` for agents that have only that",
+     "The parameter of a `fence_*` agent that receives the plug, or `none`. A configured `plug` or `port` takes "
+     "precedence. So does `domain` of `fence_xvm` and `fence_virt`, unless the node is in `pcmk_host_map`."),
+    ("`pcmk_delay_base`", "`0`; for two nodes, see [hashell-fencing(7)](hashell-fencing.7.md)",
+     'Fixed delay before `off` or `reboot`. It can differ by target: `"node1:10s;node2:0s"`.'),
+    ("`pcmk_delay_max`", "`0`", "Makes the total delay random, between `pcmk_delay_base` and this value."),
+    ("`pcmk_action_limit`", "`1`", "How many fencing calls the device handles at once; `-1` means no limit."),
+    ("`pcmk_ACTION_action`", "ACTION",
+     "The action to request instead. `pcmk_reboot_action=off` leaves the node off. `pcmk_status_action=none` skips the "
+     "status check after `off`."),
+    ("`pcmk_ACTION_timeout`", "`stonith-timeout`",
+     "Timeout of each attempt. The status check after `off` takes at most 5 seconds."),
+    ("`pcmk_monitor_timeout`", "The operation's timeout",
+     "Timeout of the device's start and probe. A recurring monitor keeps its own `timeout`."),
+    ("`pcmk_ACTION_retries`", "`2`",
+     "Number of attempts, including the first: 1 to 100. Unless you set it, a device that takes half of its timeout to "
+     "fail gets no second attempt before the next level. It has no effect for `monitor`."),
+)  # fmt: skip
+DEVICE_TIMEOUTS: Final = """
+If a level has several devices, or the agent cannot reboot, a reboot uses `off` and `on` with their parameters.
+
+The cluster's timeouts replace the agent's `login_timeout`, `shell_timeout` and `power_timeout`, whose defaults are too
+short for a busy API. Those that you set still hold, except that they cannot cut a poison pill short.
+`disable_timeout=false` restores all three. A device's start and monitor have 20 seconds by default: give a slow one
+more.
+
+If a broken machine does not start, its reboot times out. It then counts as fenced if the device says that it is off,
+and the cluster tries to switch it on after that.
 """

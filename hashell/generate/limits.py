@@ -6,14 +6,14 @@ the page takes the amount from there. `tests/limits/` tries every row at its lim
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from enum import Enum, auto
 from importlib import import_module
 from typing import Final
 
 import msgspec
 
-from hashell.generate.markdown import page, table
+from hashell.generate.markdown import page
 from hashelld.io.plans.effort import PLAN_BYTES, PLAN_CPU_MS
 
 
@@ -32,8 +32,8 @@ class Limit(msgspec.Struct, frozen=True):
     constant: str
     """The module and the name of the constant that holds the amount."""
     what: str
-    past: str
-    """What happens past the limit."""
+    past: str = ""
+    """What happens past the limit; empty if the file, change or request is simply refused."""
     unit: Unit = Unit.THINGS
 
     @property
@@ -60,50 +60,40 @@ _STEPS: Final = {
 
 _KEEPALIVED: Final = "hashell.migration.keepalived"
 _LOGS: Final = "hashelld.core.requests.service_logs"
-_NO_IMPORT: Final = "The import is refused."
 
 TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Nodes": (
-        Limit("hashelld.config.limits.NODES_MAX", "Nodes in a cluster", "hashelld.toml is refused."),
-        Limit("hashelld.config.limits.NODE_NAME_LENGTH_MAX", "A node's name",
-              "hashelld.toml is refused.", Unit.CHARACTERS),
-        Limit("hashelld.config.limits.LINKS_MAX", "Links per node", "hashelld.toml is refused."),
-        Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes per node", "The file or the command is refused."),
-        Limit("hashelld.config.arbiters.TARGETS_MAX", "Ping nodes", "hashelld.toml is refused."),
-        Limit("hashelld.wire.sector.PLACES_MAX", "Nodes on a quorum disk", "The disk is not created."),
-        Limit("hashell.cluster.sbd.checks.DISKS_MAX", "SBD disks", "The setup is refused."),
-        Limit("hashelld.config.limits.KEYS_MAX", "Cluster keys in use at once", "The key files are refused."),
-        Limit("hashelld.config.limits.SOCKET_PATH_LENGTH_MAX", "The path of the socket",
-              "hashelld.toml is refused.", Unit.BYTES),
+        Limit("hashelld.config.limits.NODES_MAX", "Nodes in a cluster"),
+        Limit("hashelld.config.limits.NODE_NAME_LENGTH_MAX", "A node's name", unit=Unit.CHARACTERS),
+        Limit("hashelld.config.limits.LINKS_MAX", "Links per node"),
+        Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes per node"),
+        Limit("hashelld.config.arbiters.TARGETS_MAX", "Ping nodes"),
+        Limit("hashelld.wire.sector.PLACES_MAX", "Nodes on a quorum disk"),
+        Limit("hashell.cluster.sbd.checks.DISKS_MAX", "SBD disks"),
+        Limit("hashelld.config.limits.KEYS_MAX", "Cluster keys in use at once"),
+        Limit("hashelld.config.limits.SOCKET_PATH_LENGTH_MAX", "The path of the socket", unit=Unit.BYTES),
         Limit("hashelld.wire.codec.ENVELOPE_BYTES_MAX", "A message between nodes",
               "It is not sent. The limits below keep messages smaller.", Unit.BYTES),
     ),
     "Configuration": (
         Limit("hashelld.cib.verify.sizes.CONFIGURATION_BYTES_MAX", "The configuration, as it is stored",
               "The commit is refused, unless it adds less than 1 KiB and stays below the next whole MiB.", Unit.BYTES),
-        Limit("hashelld.wire.client.ASK_BYTES_MAX", "One commit", "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.wire.client.ASK_BYTES_MAX", "One commit", unit=Unit.BYTES),
         Limit("hashelld.core.requests.sizes.COMMIT_BYTES_PER_S_MAX", "One commit, for each second of `deadtime`",
               "The commit is refused if it is larger than 1 MiB.", Unit.BYTES),
-        Limit("hashelld.cib.verify.sizes.INSTANCES_MAX", "Resources, with all instances of clones",
-              "The commit is refused."),
+        Limit("hashelld.cib.verify.sizes.INSTANCES_MAX", "Resources, with all instances of clones"),
         Limit("hashelld.cib.resources.COPIES_MAX", "`clone-max` and `replicas`", "The number is reduced to the limit."),
         Limit("hashelld.cib.verify.sizes.STATUS_BYTES_MAX",
-              "The status, at about 200 bytes for each resource on each node",
-              "The commit is refused.", Unit.BYTES),
-        Limit("hashelld.model.ids.ID_LENGTH_MAX", "An id", "The commit is refused.", Unit.CHARACTERS),
-        Limit("hashelld.model.rule.NESTING_MAX", "Levels inside a rule, or inside unknown XML",
-              "The commit is refused."),
-        Limit("hashelld.cib.xml.tree.DEPTH_MAX", "Levels of XML elements", "The XML is refused."),
-        Limit("hashelld.model.regex.matching.PATTERN_LENGTH_MAX", "A pattern", "The commit is refused.",
-              Unit.CHARACTERS),
-        Limit("hashelld.model.regex.reading.NESTING_MAX", "Levels of parentheses in a pattern",
-              "The commit is refused."),
-        Limit("hashelld.model.regex.reading.COPIES_MAX", "Parts of a pattern, with its repetitions written out",
-              "The commit is refused."),
-        Limit("hashelld.model.regex.matching.STEPS_MAX", "Steps to match a pattern with one name",
-              "The commit is refused."),
-        Limit("hashelld.cib.rights.xpath.LENGTH_MAX", "XPath of a role", "The role is refused.", Unit.CHARACTERS),
-        Limit("hashelld.cib.rights.xpath.NESTED_MAX", "Parentheses in the XPath of a role", "The role is refused."),
+              "The status, at about 200 bytes for each resource on each node", unit=Unit.BYTES),
+        Limit("hashelld.model.ids.ID_LENGTH_MAX", "An id", unit=Unit.CHARACTERS),
+        Limit("hashelld.model.rule.NESTING_MAX", "Levels inside a rule, or inside unknown XML"),
+        Limit("hashelld.cib.xml.tree.DEPTH_MAX", "Levels of XML elements"),
+        Limit("hashelld.model.regex.matching.PATTERN_LENGTH_MAX", "A pattern", unit=Unit.CHARACTERS),
+        Limit("hashelld.model.regex.reading.NESTING_MAX", "Levels of parentheses in a pattern"),
+        Limit("hashelld.model.regex.reading.COPIES_MAX", "Parts of a pattern, with its repetitions written out"),
+        Limit("hashelld.model.regex.matching.STEPS_MAX", "Steps to match a pattern with one name"),
+        Limit("hashelld.cib.rights.xpath.LENGTH_MAX", "XPath of a role", unit=Unit.CHARACTERS),
+        Limit("hashelld.cib.rights.xpath.NESTED_MAX", "Parentheses in the XPath of a role"),
     ),
     "Planning": (
         Limit("hashelld.policy.state.build_items.ITEMS_MAX", "Resources and instances that are planned",
@@ -120,12 +110,11 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     ),
     "Agents": (
         Limit("hashelld.cib.verify.environments.VALUE_BYTES_MAX", "A parameter or meta attribute, with its name",
-              "The commit is refused.", Unit.BYTES),
+              unit=Unit.BYTES),
         Limit("hashelld.cib.verify.environments.ENVIRONMENT_BYTES_MAX",
-              "All values for one agent, with 30 bytes more for each",
-              "The commit is refused.", Unit.BYTES),
+              "All values for one agent, with 30 bytes more for each", unit=Unit.BYTES),
         Limit("hashelld.cib.verify.environments.DEVICE_BYTES_MAX", "Parameters of a fence agent, without `pcmk_…`",
-              "The commit is refused.", Unit.BYTES),
+              unit=Unit.BYTES),
         Limit("hashelld.model.secrecy.references.SECRET_BYTES_MAX", "A secret file",
               "The operation fails.", Unit.BYTES),
         Limit("hashelld.config.limits.AGENTS_MAX", "Agents that run at once on a node", "The next is queued."),
@@ -136,9 +125,9 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               Unit.BYTES),
         Limit("hashelld.core.alerts.alerts.WAITING_MAX", "Alerts that wait on a node",
               "The oldest are dropped, and the log says so."),
-        Limit("hashelld.core.attributes.own.ATTRIBUTES_MAX", "Transient attributes of a node", "The next is refused."),
+        Limit("hashelld.core.attributes.own.ATTRIBUTES_MAX", "Transient attributes of a node"),
         Limit("hashelld.core.attributes.own.ATTRIBUTE_LENGTH_MAX", "A transient attribute, with its name",
-              "It is refused.", Unit.CHARACTERS),
+              unit=Unit.CHARACTERS),
         Limit("hashelld.core.attributes.own.ATTRIBUTES_BYTES_MAX", "Transient attributes of all nodes",
               "Each node has an equal share, and refuses what goes past it.", Unit.BYTES),
     ),
@@ -151,19 +140,17 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit(f"{_LOGS}.READS_MAX", "Resources that a node reads at once", "The next waits for up to 3 s."),
     ),
     "Tickets": (
-        Limit("hashelld.core.tickets.changes.TICKETS_MAX", "Tickets with a state", "The next is refused."),
-        Limit("hashelld.core.tickets.changes.NAME_LENGTH_MAX", "A ticket's name", "The change is refused.",
-              Unit.CHARACTERS),
+        Limit("hashelld.core.tickets.changes.TICKETS_MAX", "Tickets with a state"),
+        Limit("hashelld.core.tickets.changes.NAME_LENGTH_MAX", "A ticket's name", unit=Unit.CHARACTERS),
         Limit("hashelld.core.tickets.changes.ATTRIBUTES_LENGTH_MAX", "The attributes of a ticket, with their names",
-              "The change is refused.", Unit.CHARACTERS),
+              unit=Unit.CHARACTERS),
     ),
     "Connections": (
         Limit("hashell.client.daemon.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
-        Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node", "The next is refused."),
-        Limit("hashelld.config.limits.USER_CLIENTS_MAX", "Shells of any other user", "The next is refused."),
-        Limit("hashelld.config.limits.USERS_CLIENTS_MAX", "Shells of all other users together", "The next is refused."),
-        Limit("hashelld.core.clients.connections.USER_REQUESTS_MAX", "Waiting requests of a user other than root",
-              "The next is refused."),
+        Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node"),
+        Limit("hashelld.config.limits.USER_CLIENTS_MAX", "Shells of any other user"),
+        Limit("hashelld.config.limits.USERS_CLIENTS_MAX", "Shells of all other users together"),
+        Limit("hashelld.core.clients.connections.USER_REQUESTS_MAX", "Waiting requests of a user other than root"),
         Limit("hashell.status.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
               "The oldest connection of the busiest address is closed."),
         Limit("hashelld.wire.codec.TELL_BYTES_MAX", "A reply from hashelld", "The command fails.", Unit.BYTES),
@@ -172,7 +159,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashell.web.server.connections.CONNECTIONS_MAX", "Connections",
               "The oldest connection of the busiest address is closed."),
         Limit("hashell.web.server.context.USER_STREAMS_MAX", "Open pages and streams of one user", "Status 503."),
-        Limit("hashell.web.server.context.USER_COMMANDS_MAX", "Running commands of one user", "The next is refused."),
+        Limit("hashell.web.server.context.USER_COMMANDS_MAX", "Running commands of one user"),
         Limit("hashell.web.server.serve.BODY_BYTES_MAX", "The body of a request",
               "Status 400, and the connection is closed.", Unit.BYTES),
         Limit("hashell.web.server.serve.HEADER_BYTES_MAX", "The headers of a request",
@@ -185,21 +172,18 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "Status 400.", Unit.CHARACTERS),
         Limit("hashell.web.server.sessions.SESSIONS_MAX", "Sessions",
               "The oldest session of the user with the most sessions ends."),
-        Limit("hashell.web.access.values.BYTES_MAX", "Name and password of a sign-in, as JSON",
-              "The sign-in is refused.", Unit.BYTES),
-        Limit("hashelld.core.clients.access_tokens.TOKENS_MAX", "Access tokens on a node", "The next is refused."),
+        Limit("hashell.web.access.values.BYTES_MAX", "Name and password of a sign-in, as JSON", unit=Unit.BYTES),
+        Limit("hashelld.core.clients.access_tokens.TOKENS_MAX", "Access tokens on a node"),
         Limit("hashelld.core.clients.access_tokens.OF_USER_MAX", "Access tokens of a user",
               "The next is refused; a sign-in replaces the oldest one."),
-        Limit("hashelld.core.clients.access_tokens.PURPOSE_LENGTH_MAX", "The purpose of a token",
-              "The token is refused.", Unit.CHARACTERS),
-        Limit("hashelld.wire.access_tokens.VALID_MS_MAX", "How long an access token is valid",
-              "The token is refused.", Unit.MILLISECONDS),
+        Limit("hashelld.core.clients.access_tokens.PURPOSE_LENGTH_MAX", "The purpose of a token", unit=Unit.CHARACTERS),
+        Limit("hashelld.wire.access_tokens.VALID_MS_MAX", "How long an access token is valid", unit=Unit.MILLISECONDS),
     ),
     "Files": (
-        Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
-        Limit("hashelld.config.limits.TOML_DOTS_MAX", "Dots in hashelld.toml", "The file is refused."),
-        Limit("hashelld.config.limits.TOML_HEADER_DOTS_MAX", "Dots in a line with a [table]", "The file is refused."),
-        Limit("hashelld.config.reading.BYTES_MAX", "Any other file, or standard input", "It is refused.", Unit.BYTES),
+        Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", unit=Unit.BYTES),
+        Limit("hashelld.config.limits.TOML_DOTS_MAX", "Dots in hashelld.toml"),
+        Limit("hashelld.config.limits.TOML_HEADER_DOTS_MAX", "Dots in a line with a [table]"),
+        Limit("hashelld.config.reading.BYTES_MAX", "Any other file, or standard input", unit=Unit.BYTES),
         Limit(
             "hashell.client.output.BYTES_MAX", "Output of a program that `hashell` runs, such as ssh",
             "The program is killed, and counts as failed.", Unit.BYTES,
@@ -208,16 +192,13 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
             "hashelld.model.agents.metadata.METADATA_LENGTH_MAX", "Meta-data of an agent",
             "The agent counts as one without meta-data.", Unit.CHARACTERS,
         ),
-        Limit("hashelld.config.limits.PATH_BYTES_MAX", "A path in hashelld.toml", "The file is refused.", Unit.BYTES),
-        Limit("hashelld.config.limits.DURATION_MS_MAX", "A time in hashelld.toml", "The file is refused.",
-              Unit.MILLISECONDS),
-        Limit("hashelld.config.limits.CLUSTER_NAME_BYTES_MAX", "The cluster's name", "hashelld.toml is refused.",
-              Unit.BYTES),
-        Limit("hashelld.config.limits.ENVIRONMENT_BYTES_MAX", "`[agents] environment`", "hashelld.toml is refused.",
-              Unit.BYTES),
-        Limit("hashelld.cib.xml.tree.LENGTH_MAX", "A text in XML", "The XML is refused.", Unit.BYTES),
-        Limit("hashelld.cib.xml.tree.ELEMENTS_MAX", "Elements in XML", "The XML is refused."),
-        Limit("hashelld.io.peers.keys._FILE_BYTES_MAX", "A key file", "The file is refused.", Unit.BYTES),
+        Limit("hashelld.config.limits.PATH_BYTES_MAX", "A path in hashelld.toml", unit=Unit.BYTES),
+        Limit("hashelld.config.limits.DURATION_MS_MAX", "A time in hashelld.toml", unit=Unit.MILLISECONDS),
+        Limit("hashelld.config.limits.CLUSTER_NAME_BYTES_MAX", "The cluster's name", unit=Unit.BYTES),
+        Limit("hashelld.config.limits.ENVIRONMENT_BYTES_MAX", "`[agents] environment`", unit=Unit.BYTES),
+        Limit("hashelld.cib.xml.tree.LENGTH_MAX", "A text in XML", unit=Unit.BYTES),
+        Limit("hashelld.cib.xml.tree.ELEMENTS_MAX", "Elements in XML"),
+        Limit("hashelld.io.peers.keys._FILE_BYTES_MAX", "A key file", unit=Unit.BYTES),
         Limit("hashell.cluster.recipes.facts.BYTES_MAX", "A server's file that a recipe checks",
               "That point is reported as not checked.", Unit.BYTES),
     ),
@@ -247,11 +228,11 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.config.limits.LINE_BYTES_MAX", "A line of the daemon's log", "It is cut.", Unit.BYTES),
     ),
     "Imports": (
-        Limit("hashell.migration.account.DEPTH_MAX", "Levels in keepalived.conf or corosync.conf", _NO_IMPORT),
-        Limit(f"{_KEEPALIVED}.lines.DEPTH_MAX", "Levels of keepalived's includes, loops and definitions", _NO_IMPORT),
-        Limit(f"{_KEEPALIVED}.lines.LINES_MAX", "Lines of keepalived.conf after expansion", _NO_IMPORT),
-        Limit(f"{_KEEPALIVED}.lines.LENGTH_MAX", "Length of all these lines", _NO_IMPORT, Unit.CHARACTERS),
-        Limit(f"{_KEEPALIVED}.files.ALTERNATIVES_MAX", "Alternatives in the braces of one `include`", _NO_IMPORT),
+        Limit("hashell.migration.account.DEPTH_MAX", "Levels in keepalived.conf or corosync.conf"),
+        Limit(f"{_KEEPALIVED}.lines.DEPTH_MAX", "Levels of keepalived's includes, loops and definitions"),
+        Limit(f"{_KEEPALIVED}.lines.LINES_MAX", "Lines of keepalived.conf after expansion"),
+        Limit(f"{_KEEPALIVED}.lines.LENGTH_MAX", "Length of all these lines", unit=Unit.CHARACTERS),
+        Limit(f"{_KEEPALIVED}.files.ALTERNATIVES_MAX", "Alternatives in the braces of one `include`"),
     ),
 }  # fmt: skip
 """The rows, in the order of the page."""
@@ -267,12 +248,12 @@ _EVERYDAY: Final = (
     "hashelld.core.clients.earlier_nodes.COMMANDS_MAX",
     "hashelld.core.incidents.AGE_MAX_MS",
 )
-"""The limits that users are most likely to reach. They have their own table, before the others."""
+"""The limits that users are most likely to reach. They have their own list, before the others."""
 
 _DESCRIPTION: Final = """\
-These limits are fixed. A change that would exceed one is refused, with a message that names the limit. A configuration
-that already exceeds a limit can still be read, changed and reduced. A duration of more than 1000 years is treated as
-1000 years."""
+These limits are fixed. A file, change or request that would exceed one is refused, with a message that names the limit.
+Where something else happens, the list says so. A configuration that already exceeds a limit can still be read, changed
+and reduced. A duration of more than 1000 years is treated as 1000 years."""
 _NOTES: Final = f"""\
 ## PLANNING
 
@@ -302,22 +283,25 @@ def limits() -> Iterator[Limit]:
 
 def limits_page() -> str:
     """hashell-limits(7)."""
-    cells = {one.constant: (one.what, one.amount_text, one.past) for one in limits()}
+    by_constant = {one.constant: one for one in limits()}
     others = (
-        ("" if index else topic, *cells[limit.constant])
+        part
         for topic, of_topic in TOPICS.items()
-        for index, limit in enumerate(one for one in of_topic if one.constant not in _EVERYDAY)
+        for part in (f"### {topic}", _listed(one for one in of_topic if one.constant not in _EVERYDAY))
     )
-    heads = ("What", "Maximum", "If exceeded")
     parts = (
         "## DESCRIPTION",
         _DESCRIPTION,
         "## EVERYDAY LIMITS",
-        table(heads, (cells[constant] for constant in _EVERYDAY)),
+        _listed(by_constant[constant] for constant in _EVERYDAY),
         _NOTES,
         "## OTHER LIMITS",
-        table(("Topic", *heads), others),
+        *others,
         "## SEE ALSO",
         _SEE_ALSO,
     )
     return page("hashell-limits", 7, "size limits, and what happens when they are exceeded", parts)
+
+
+def _listed(rows: Iterable[Limit]) -> str:
+    return "\n".join(f"- {one.what}: **{one.amount_text}**. {one.past}".rstrip() for one in rows)

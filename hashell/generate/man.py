@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
@@ -15,7 +17,7 @@ from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
 from hashell.grammar.completion.shells import GLOBAL_OPTIONS
 from hashell.grammar.completion.statements import STATEMENTS
-from hashell.grammar.daily import ways_text
+from hashell.grammar.daily import WAYS, counterpart_text
 from hashell.grammar.helptext import continued, is_statement
 from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import DRY_RUN
@@ -37,10 +39,22 @@ _VALUES: Final = {
     "--file": " PATH",
     "--wait": " [TIME]",
 }
-_PLAIN: Final = ("resource", "primitive", "group", "node", "nodes", "id", "shadow", "script", "text")
+_PLAIN: Final = ("resource", "primitive", "group", "node", "nodes", "id", "shadow", "script", "text", "device")
 """The names of these kinds explain themselves."""
 _LINE_WIDTH: Final = 72
-"""If a command is longer, its options are shown only in the list below it."""
+"""If a command is longer, the options that are explained below it are left out of its synopsis."""
+_SHARED_MIN: Final = 3
+"""An argument that so many commands of a level have is explained once, at the start of the level."""
+_WORDS_MAX: Final = 5
+"""A longer list of literal words is explained only with the first command that takes them."""
+_USUAL_OPTIONS: Final = ("--dry-run", "--wait", "--json")
+
+_LEVEL_TITLES: Final = {"": "### Commands without a level", EVERYWHERE: "### Commands of every level"}
+_LEVEL_NOTES: Final = {
+    "constraint": "[hashell-constraints(7)](hashell-constraints.7.md) explains how to choose and combine constraints.",
+    "configure": "The statements of the configuration, such as `configure primitive`, are explained in "
+    "[hashell-configure(7)](hashell-configure.7.md).",
+}
 
 _SHELL: Final = """
 hashell manages a high-availability cluster. This page is the command reference. If you are new to hashell, or want to
@@ -51,8 +65,8 @@ know how to do a task, start with [hashell(7)](hashell.7.md) (`man 7 hashell`).
 - With `--file`, or if standard input is not a terminal, it runs one command per line and stops at the first failure.
 - With `--host`, it does any of these on a node, over ssh; see [hashell-automation(7)](hashell-automation.7.md).
 
-`help` lists the everyday commands, and `help all` lists every command. `help LEVEL COMMAND` explains a command,
-`help topics` lists short guides, and `help WORD` searches.
+`help` lists the everyday commands, and `help all` lists every command. `help LEVEL COMMAND` explains a command, often
+with more examples than this page. `help topics` lists short guides, and `help WORD` searches.
 
 ## THE PROMPT
 
@@ -78,16 +92,15 @@ works in bash, zsh and fish. A command that takes several resources accepts a pa
 | `resource b`, Up | Recalls the last line that starts with this text. |
 | Ctrl-Z | Suspends the shell. After `fg`, your line and your draft are still there. |
 
-`configure show | grep vip` pipes the output to another program. At the prompt, passwords remain masked in pipes and
-redirections, so use `configure save` for a backup. Within a value such as `pcmk_host_map=node1:1;node2:2`, `;` ends the
-command only if a space and a full command name follow, and `>` redirects only if it has spaces on both sides. Neither
-is special inside quotes.
+`configure show | grep vip` pipes the output to another program; for passwords, see SECRETS. Within a value such as
+`pcmk_host_map=node1:1;node2:2`, `;` ends the command only if a space and a full command name follow, and `>` redirects
+only if it has spaces on both sides. Neither is special inside quotes.
 
 You can paste several lines, even with the prompts of an example session. If a line has an error, it reappears at the
 prompt for editing, together with the remaining lines.
 
 If the shell refuses a line but can tell what you meant, the error ends with `Try:` and the whole command. The prompt
-puts that into the next line, unless you have typed on: Enter runs it, a double Enter does not, and Ctrl-C drops it.
+puts that into the next line: Enter runs it, and Ctrl-C drops it.
 This works for misspelled words, commands of other levels, and common commands of pcs, systemctl, kubectl and git.
 Such a line runs at once only if it changes nothing and is not misspelled, as with `systemctl is-active web`.
 """
@@ -136,8 +149,9 @@ A command that changes the configuration creates the `--cib` file if necessary; 
 A new file has mode 0600, because it may contain passwords.
 """
 _SECRETS: Final = """
-Secrets are masked as `******` on the screen, in pipes and JSON, and in errors, reports, logs and alerts.
-`--show-secrets` reveals them in the output of any command except `report`. hashell treats these as secrets:
+Secrets are masked as `******` in output, JSON, errors, reports, logs and alerts, except by the commands in the table
+below. **`hashell configure show | cat` and `hashell configure show >FILE` print them in clear text.** `--show-secrets`
+reveals them in the output of any command except `report`. hashell treats these as secrets:
 
 - The value of a parameter or attribute whose name contains `passw`, `passphrase` or `secret`, or ends in `_key`,
   `_pass`, `token`, `community`, `credentials`, `cookie` or `_kg`. Names that end in `_file` or `_script` are exempt.
@@ -149,6 +163,9 @@ Secrets are masked as `******` on the screen, in pipes and JSON, and in errors, 
 Because programs read their output, the following commands print secrets in clear text, except in a dry run:
 """
 _SECRETS_MORE: Final = """
+The second row applies if the standard output of hashell itself is not a terminal. A `|` or `>` that you type at the
+prompt gets the mask, so use `configure save` for a backup.
+
 `pcs config` stands for all pcs commands that print part of the configuration. `crm` prints secrets whenever the hashell
 command of the same name does, except for `crm configure show` without a selection. A change that contains the mask in
 place of a secret is refused.
@@ -171,15 +188,15 @@ _EXIT: Final = (
 )
 _ERRORS: Final = """
 `check` has its own exit codes, which are listed with the command. Errors go to standard error. With `--json`, an error
-is one JSON object with the fields `type` (`error`), `kind` (`refused`, `failed`, `usage`, `unreachable`, `timed-out` or
-`internal`), `exit_code`, `text` and `problems`; see [hashell-api(7)](hashell-api.7.md).
+is one JSON object; see [hashell-api(7)](hashell-api.7.md).
+
+### Waiting for a change
 
 With `--wait`, the exit code is 0 if the change has taken effect, 1 if it failed or is blocked, and 4 on a timeout.
 
 A command waits for the resources that it names, and for those that the cluster starts, stops or moves because of it.
-Another service that is failing or starting neither delays it nor changes its exit code. A standby also waits for any
-action under way on its node, and all commands wait for a fencing. Pacemaker itself carries out a change only after its
-running actions have ended. Afterwards, "The cluster did" lists what happened, with a warning for each failed action.
+Another service that is failing or starting neither delays it nor changes its exit code. All commands wait for a
+fencing. Afterwards, "The cluster did" lists what happened, with a warning for each failed action.
 
 `crm_resource --wait`, `pcs status wait`, `history latest` and the procedures `cluster rolling`, `restart` and `restore`
 wait for the whole cluster, except for the retries of what was already failing.
@@ -198,18 +215,14 @@ web keeps running on node1.
 
 The same applies to a commit, `apply` and `script run`. They expect a new resource to start, a deleted one to stop, one
 with changed parameters to restart, and one with a new preferred node to move. Settings added by the same commit and
-missing tickets do not count as obstacles. If the change needs a node that is still joining, the command waits for it.
-A stop waits for such a node, too, because the resource may run there. In maintenance mode, it fails instead.
-
-On a terminal, a wait of more than half a second shows a spinner on standard error, with the reason and the elapsed
-time. There is no spinner with `--json`, with `TERM=dumb`, with redirected output, or in a background job.
+missing tickets do not count as obstacles.
 """
 _ENVIRONMENT: Final = (
     ("HASHELL_HOST", "Hosts to run commands on, like `--host`; not with `--socket` or `--cib`."),
     ("HASHELL_SOCKET", "Socket of the daemon to talk to."),
     ("HASHELL_CLUSTER", "Kind of cluster: `hashelld`, `pacemaker`, or `auto` (default: what runs on this machine)."),
     ("CIB_shadow", "Shadow to work on, like `--shadow`; not with `--cib`."),
-    ("CIB_shadow_dir", "Directory for the shadows of `crm` and `crm_shadow`; see hashell-tools(7)."),
+    ("CIB_shadow_dir", "Directory for the shadows of `crm` and `crm_shadow`; see hashell-pacemaker(7)."),
     ("CIB_file", "CIB file to work on, like `--cib`, unless an option or CIB_shadow selects something else."),
     ("HASHELL_EDITING", "Key bindings of the prompt: `emacs` (default) or `vi`."),
     ("HASHELL_THEME", "Colours: `default` or `colourblind`."),
@@ -237,8 +250,7 @@ _FILES: Final = (
 )
 _WRITING: Final = """
 Files are replaced atomically: if a command fails, the old file remains. A file keeps its mode and, if your permissions
-allow, its owner. For a symbolic link, the target is written. `/dev/stdout`, FIFOs and devices are written directly. In
-a shared directory such as `/tmp`, a link or FIFO that belongs to another user is refused.
+allow, its owner. For a symbolic link, the target is written.
 
 Keys, secrets, reports, drafts, shadows and installed programs always get a fixed mode, and are never written through a
 symbolic link.
@@ -280,9 +292,12 @@ def shell_page() -> str:
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),
         _WITHOUT_LEVEL.strip().format(", ".join(map(code, SHORT_FORMS))),
         "## COMMANDS",
-        "Common options, such as `--json` and `--dry-run`, are explained above. You can abbreviate command names, "
+        "Common options, such as `--json` and `--dry-run`, are explained above. Arguments that several commands of a "
+        "level share are explained at its start. You can abbreviate command names, "
         "except for these, which interrupt or delete something: "
         f"{', '.join(code(one.path) for one in all_commands() if one.is_exact)}.",
+        "Some jobs can be done in several ways. The manual and the hints use the usual one:",
+        table(("Job", "Usual way", "Other ways"), _ways()),
         *_commands(),
         "## EXAMPLES OF FENCING DEVICES",
         "[hashell-fencing(7)](hashell-fencing.7.md#hypervisors-and-redfish) has the details. The packages and paths "
@@ -314,19 +329,33 @@ def _coded(rows: Iterable[tuple[str, str]]) -> Iterator[tuple[str, str]]:
     return ((code(name), meaning) for name, meaning in rows)
 
 
+def _ways() -> Iterator[tuple[str, str, str]]:
+    for job, (usual, *others) in WAYS.items():
+        yield job.capitalize(), code(usual), ", ".join(map(code, others))
+
+
 def _commands() -> Iterator[str]:
-    for level, commands in groupby(all_commands(), key=lambda one: one.level):
-        yield {"": "### Commands without a level", EVERYWHERE: "### Commands of every level"}.get(
-            level, f"### Level {level}"
-        )
-        if level == "configure":
-            yield (
-                "The statements of the configuration, such as `configure primitive`, are explained in "
-                "[hashell-configure(7)](hashell-configure.7.md)."
-            )
+    for level, of_level in groupby(all_commands(), key=lambda one: one.level):
+        commands = [one for one in of_level if not is_statement(one)]
+        shared = _shared_arguments(commands)
+        yield _LEVEL_TITLES.get(level, f"### Level {level}")
+        yield _LEVEL_NOTES.get(level, "")
+        yield "Several commands of this level take these arguments:" if shared else ""
+        yield table(("Argument", "Meaning"), shared)
         for one in commands:
-            if not is_statement(one):
-                yield from _explained(one)
+            own = [row for row in _arguments(one) if row not in shared]
+            yield from _section(one, code(_synopsis(one, own)), table(("Argument", "Meaning"), own))
+
+
+def _shared_arguments(commands: Iterable[Command]) -> list[tuple[str, str]]:
+    """The rows that many of these commands have.
+
+    A word with two such meanings stays with its commands. So does a special --dry-run: the others have the usual one.
+    """
+    counts = Counter(row for one in commands for row in _arguments(one))
+    frequent = [row for row, count in counts.items() if count >= _SHARED_MIN and row[0] != "`--dry-run`"]
+    meanings = Counter(word for word, _meaning in frequent)
+    return [(word, meaning) for word, meaning in frequent if meanings[word] == 1]
 
 
 def _topic(topic: Topic) -> Iterator[str]:
@@ -337,44 +366,73 @@ def _topic(topic: Topic) -> Iterator[str]:
         yield example(line for one in commands for line in continued(one, _LINE_WIDTH))
 
 
-def _explained(command: Command) -> Iterator[str]:
-    """The section about a command: its synopsis, description, options and examples."""
+def _statement(command: Command) -> Iterator[str]:
+    syntax = example(line.replace("…", "...") for line in syntax_of(command.name))
+    return _section(command, syntax, _placeholders(row for row in words_of(command.name) if row not in WORDS.items()))
+
+
+def _section(command: Command, synopsis: str, arguments: str) -> Iterator[str]:
+    """The section about a command: its synopsis, description, arguments and examples."""
     yield f"#### {text(command.path)}"
-    if is_statement(command):
-        yield example(line.replace("…", "...") for line in syntax_of(command.name))
-    else:
-        yield code(_synopsis(command))
+    yield synopsis
     yield text(command.summary)
     yield text(command.details)
-    yield text(ways_text(command.path))
+    yield text(counterpart_text(command.path))
     if command.aliases:
         yield f"Other names: {', '.join(map(code, command.aliases))}."
-    if is_statement(command):
-        yield _placeholders(row for row in words_of(command.name) if row not in WORDS.items())
-    else:
-        yield table(("Argument", "Meaning"), _options(command))
-    if command.examples != (command.path,):
-        yield example(line for one in command.examples for line in continued(fitted(one, OF_MANUAL), _LINE_WIDTH))
+    yield arguments
+    yield example(line for one in _examples(command) for line in continued(fitted(one, OF_MANUAL), _LINE_WIDTH))
+
+
+def _examples(command: Command) -> Iterator[str]:
+    """Those that show more than the synopsis, and more than an earlier example with a common option added."""
+    known = {command.path, command.name}
+    for one in command.examples:
+        plain = " ".join(word for word in one.split() if word not in _USUAL_OPTIONS)
+        if plain not in known and not _has_only_a_name(command, plain):
+            known.add(plain)
+            yield one
+
+
+def _has_only_a_name(command: Command, line: str) -> bool:
+    """Is the example like `resource stop web`?"""
+    takes_name = bool(command.positionals) and command.positionals[0].kind.name in _PLAIN
+    return takes_name and re.fullmatch(r" \w[\w-]*", line.removeprefix(command.path)) is not None
 
 
 def _placeholders(rows: Iterable[tuple[str, str]]) -> str:
     return table(("Placeholder", "Meaning"), ((code(word), sentence(meaning)) for word, meaning in rows))
 
 
-def _synopsis(command: Command) -> str:
-    words = " ".join((command.path, *(one.usage for one in command.positionals))).replace("…", "...")
-    options = "".join(f" {one.usage}" for one in command.options).replace("…", "...")
-    return f"{words}{options}" if len(words + options) <= _LINE_WIDTH else f"{words} [OPTION ...]"
+def _synopsis(command: Command, own_rows: Iterable[tuple[str, str]]) -> str:
+    whole = command.usage.replace("…", "...")
+    if len(whole) <= _LINE_WIDTH:
+        return whole
+    below = {word.strip("`").split()[0] for word, _meaning in own_rows}
+    kept = [one for one in command.parameters if not one.is_option or f"--{one.name}" not in below]
+    if len(kept) == len(command.parameters):
+        return whole
+    named = (one.usage for one in kept if f"--{one.name}" not in _USUAL_OPTIONS)
+    return " ".join((command.path, *named, "[OPTION …]")).replace("…", "...")
 
 
-def _options(command: Command) -> Iterator[tuple[str, str]]:
+def _arguments(command: Command) -> Iterator[tuple[str, str]]:
     """The arguments that need an explanation, without those whose names say enough, such as NODE."""
     explained = set(_PLAIN)
     for one in command.parameters:
-        is_common = f"--{one.name}" in COMMON or one.kind is DRY_RUN
-        if not is_common and (one.is_option or one.kind.name not in explained):
-            explained |= {one.kind.name} - {"word"}
+        is_common = f"--{one.name}" in (*COMMON, "--show-secrets") or one.kind is DRY_RUN
+        if is_common or (not one.is_option and one.kind.name in explained):
+            continue
+        explained |= {one.kind.name} - {"word"}
+        first = _first_with(one.explained()) if len(one.explained()) > _WORDS_MAX else command
+        if first is command:
             yield from ((code(word), sentence(meaning)) for word, meaning in one.explained() if meaning)
+        else:
+            yield code(one.placeholder), f"As for {code(first.path)}."
+
+
+def _first_with(rows: list[tuple[str, str]]) -> Command:
+    return next(command for command in all_commands() if any(one.explained() == rows for one in command.parameters))
 
 
 def configure_page() -> str:
@@ -388,9 +446,10 @@ def configure_page() -> str:
         "## DESCRIPTION",
         language.DESCRIPTION.strip(),
         "## STATEMENTS",
+        "In daily work, `resource create`, `stonith create` and the level `constraint` write these statements for you.",
         "In a file, or inside the `configure` level, omit the word `configure`. The syntax uses these placeholders:",
         _placeholders(sorted(WORDS.items())),
-        *(part for one in statements for part in _explained(one)),
+        *(part for one in statements for part in _statement(one)),
         "## RULES",
         language.RULES.strip(),
         "## RESOURCE SETS",
@@ -414,13 +473,18 @@ def configure_page() -> str:
         "## NODE ATTRIBUTES",
         "`node standby` and `node maintenance` set them.",
         _attributes(NODE_ATTRIBUTES),
+        "## DEVICE PARAMETERS",
+        language.DEVICES.strip(),
+        table(("Parameter", "Default", "Meaning"), language.DEVICE_PARAMETERS),
+        language.DEVICE_TIMEOUTS.strip(),
         "## IGNORED OPTIONS",
         language.IGNORED.strip(),
         _ignored((*CLUSTER_PROPERTIES, *META_ATTRIBUTES, *OPERATION_ATTRIBUTES, *NODE_ATTRIBUTES)),
         "## SEE ALSO",
-        "[hashell(7)](hashell.7.md), [hashell(1)](hashell.1.md), [hashell-concepts(7)](hashell-concepts.7.md)",
+        "[hashell(7)](hashell.7.md), [hashell(1)](hashell.1.md), [hashell-concepts(7)](hashell-concepts.7.md), "
+        "[hashell-constraints(7)](hashell-constraints.7.md)",
     )
-    return page("hashell-configure", 7, "language of a cluster's configuration", parts)
+    return page("hashell-configure", 7, "statements, rules, properties, meta attributes and device parameters", parts)
 
 
 def _attributes(options: tuple[Option, ...]) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.pcs.options import EVERYWHERE, HARMLESS, WHEN_PRINTING, only_prints
-from hashell.compat.pcs.table import rows
+from hashell.compat.pcs.table import Row, rows
 from hashell.generate.markdown import code, example, page, table
 
 
@@ -17,13 +17,14 @@ _TITLES: Final = {
     "cluster": "THE CLUSTER",
 }
 _REST: Final = "EVERYTHING ELSE"
+_LINE_WIDTH: Final = 76
 _ABOUT: Final = """
 `hashell pcs` accepts the commands of pcs 0.9 to 0.12. It changes the configuration as pcs does, with the same ids and
 messages, and then shows the equivalent hashell command. It works with hashelld, Pacemaker, or a CIB file (`-f FILE`).
 """
 _OUTPUT: Final = """
 The output follows the format of pcs 0.11.5, and `pcs --version` prints that version. `--version --full` adds a line
-with capabilities. [hashell-tools(7)](hashell-tools.7.md) lists the clients that work.
+with capabilities. [hashell-pacemaker(7)](hashell-pacemaker.7.md#clients) lists the clients that work.
 """
 _OUTPUT_OPTIONS: Final = (
     ("`--output-format=json`", "The fields of pcs 0.11, also for the commands to which later versions have added it."),
@@ -70,22 +71,43 @@ _DIFFERENCES: Final = (
 )
 
 
+def _ignored_options() -> str:
+    """A table of the ignored options. Those with the same commands and the same reason share a row."""
+    names: dict[tuple[str, str], list[str]] = {}
+    for name, why in HARMLESS.items():
+        names.setdefault((_where(name), why), []).append(code(name))
+    return table(("Option", "Where", "Why"), ((", ".join(found), *rest) for rest, found in names.items()))
+
+
 def _where(option: str) -> str:
     """The commands that ignore an option."""
     if option in EVERYWHERE:
-        return "Any command that does not list it"
+        return "Any command"
     is_usual = option in WHEN_PRINTING
     named = [code(row.path) for row in rows() if option in row.ignored and not (is_usual and only_prints(row))]
-    return ", ".join(("Read-only commands that do not list it", *named) if is_usual else named)
+    return ", ".join(("Read-only commands", *named) if is_usual else named)
+
+
+def _phrases(found: list[Row]) -> str:
+    """A table of commands. Those with the same counterpart share a row, as long as they fit one line."""
+    lines: list[tuple[str, str]] = []
+    for row in found:
+        usage = code(row.usage)
+        own = "; ".join(code(part) for part in row.own.split("; ")) if row.function else row.own
+        for index, (typed, other) in enumerate(lines):
+            if other == own and len(typed + usage) <= _LINE_WIDTH:
+                lines[index] = (f"{typed}, {usage}", own)
+                break
+        else:
+            lines.append((usage, own))
+    return table(("pcs", "hashell"), lines)
 
 
 def pcs_page() -> str:
     """hashell-pcs(7)."""
-    by_title: dict[str, list[tuple[str, str]]] = {}
+    by_title: dict[str, list[Row]] = {}
     for row in rows():
-        title = _TITLES.get(row.path.split()[0], _REST)
-        own = "; ".join(code(part) for part in row.own.split("; ")) if row.function else row.own
-        by_title.setdefault(title, []).append((code(row.usage), own))
+        by_title.setdefault(_TITLES.get(row.path.split()[0], _REST), []).append(row)
     parts = (
         "## SYNOPSIS",
         "`hashell pcs [-f FILE] COMMAND …`",
@@ -102,8 +124,8 @@ def pcs_page() -> str:
         "refused, with a suggestion of what to do instead.",
         "## OPTIONS",
         "With `--help`, a command lists the options that it supports. It refuses other options and extra arguments\n"
-        "before anything changes. Only these are ignored:",
-        table(("Option", "Where", "Why"), [(code(name), _where(name), why) for name, why in HARMLESS.items()]),
+        "before anything changes. Only these are ignored where a command does not list them:",
+        _ignored_options(),
         "## OUTPUT",
         _OUTPUT.strip(),
         table(("Option", "Effect"), _OUTPUT_OPTIONS),
@@ -111,7 +133,7 @@ def pcs_page() -> str:
         table(("Question", "Answer"), _QUESTIONS),
         "## DIFFERENCES",
         table(("In pcs", "In hashell"), _DIFFERENCES),
-        *(part for title, found in by_title.items() for part in (f"## {title}", table(("pcs", "hashell"), found))),
+        *(part for title, found in by_title.items() for part in (f"## {title}", _phrases(found))),
         "## SEE ALSO",
         "[hashell(1)](hashell.1.md), [hashell-migration(7)](hashell-migration.7.md), "
         "[hashell-configure(7)](hashell-configure.7.md)",

@@ -116,10 +116,16 @@ def usual_for(path: str) -> str:
     return next((ways[0] for ways in WAYS.values() if _BEGUN_BY.get(path, path) in ways[1:]), "")
 
 
+def counterpart_text(path: str) -> str:
+    """Names the command that ends this one, or that this one ends."""
+    if path in _BEGUN_BY:
+        return f"It ends `{_BEGUN_BY[path]}`."
+    return f"`{_ENDED_BY[path]}` ends it." if path in _ENDED_BY and not usual_for(path) else ""
+
+
 def ways_text(path: str) -> str:
     """For the help of a command: the usual way to do its job, or the other ways if it is the usual one."""
-    said = [f"`{_ENDED_BY[path]}` ends it."] if path in _ENDED_BY and not usual_for(path) else []
-    said += [f"It ends `{_BEGUN_BY[path]}`."] if path in _BEGUN_BY else []
+    said = [counterpart_text(path)]
     for job, (usual, *others) in WAYS.items():
         if path == usual:
             said.append(f"This is the usual way to {job}. Others: {', '.join(f'`{one}`' for one in others)}.")
@@ -128,4 +134,4 @@ def ways_text(path: str) -> str:
         else:
             longer = (one for one in others if one.startswith(f"{path} "))
             said += [f"`{one}` is one way to {job}; the usual one is `{usual}`." for one in longer]
-    return " ".join(said)
+    return " ".join(filter(None, said))

@@ -1,6 +1,10 @@
 """Folds findings into faults. All that shows problems briefly shows these, and so leads with the same cause.
 
 It works on any selection of findings: one whose cause is not among them stands alone.
+
+All services that can go home share a row, and so do those that the same setting holds back. Independent faults stay
+apart. If there are several serious faults, `status` shows only the cause, the time and the next step for a service that
+is down; `status NAME` has the rest.
 """
 
 from __future__ import annotations

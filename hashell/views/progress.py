@@ -1,4 +1,8 @@
-"""The progress of a long command: finished steps stay as lines, and a transient line says what it waits for."""
+"""The progress of a long command: finished steps stay as lines, and a transient line says what it waits for.
+
+On a terminal, a wait of more than half a second shows a spinner on standard error, with the reason and the elapsed
+time. There is none with --json, with TERM=dumb, with redirected output, or in a background job.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,11 @@
 
 What is well folds first: the fencing devices to a count, each service to a row, the nodes to a row, and then the
 services to a count. The lesser findings and the rows of what is not well follow. The first fault is folded last.
+
+Further faults keep only their cause and command, and at last they are only counted, the lesser ones first. A row `DOWN
+also …` then names the services that are down and have no other row. The first line, the first fault with its cause and
+command, and the counts of nodes and services stay in sight. At the prompt, what is healthy also makes room for the
+completion menu while something is broken.
 """
 
 from __future__ import annotations

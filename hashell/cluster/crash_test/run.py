@@ -1,4 +1,7 @@
-"""Run a crash test: check that the cluster is ready, ask the user, run the test, and report the result."""
+"""Run a crash test: check that the cluster is ready, ask the user, run the test, and report the result.
+
+A start that the test does not affect is ignored, like a service that keeps failing everywhere.
+"""
 
 from __future__ import annotations
 

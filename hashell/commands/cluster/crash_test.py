@@ -62,8 +62,8 @@ def cluster_crash_test(
     name. The command describes the test, asks for confirmation unless you give --yes, and times each step. The exit
     code is 1 if the cluster does not recover as expected.
 
-    An unhealthy cluster is tested only with --force. A service that keeps failing everywhere is ignored, and so is a
-    start that the test does not affect. A split ends automatically, even if the shell is killed.
+    An unhealthy cluster is tested only with --force. A service that keeps failing everywhere is ignored. A split ends
+    automatically, even if the shell is killed.
     """
     from hashell.cluster.crash_test.run import crash_test
     from hashell.cluster.crash_test.watch import LOOK_S

@@ -47,10 +47,7 @@ def configure_verify(session: Session) -> Outcome:
 
 @command(CONFIGURE, "preview", aliases=("simulate", "ptest"), examples=("configure preview",))
 def configure_preview(session: Session, scores: Scores | None = None) -> Outcome:
-    """Show what a commit of the draft would do, and why.
-
-    Nothing is changed.
-    """
+    """Show what a commit of the draft would do, and why."""
     if scores:
         from hashell.planning.scores import score_table
 

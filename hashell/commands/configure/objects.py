@@ -167,10 +167,7 @@ def configure_rename(session: Session, id_: ObjectRef, new: NewId) -> Outcome:
 
 @command(CONFIGURE, "erase", destroys=True, examples=("configure erase", "configure erase --nodes"), in_web=True)
 def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
-    """Delete everything but nodes and cluster properties.
-
-    With --nodes it also deletes the attributes of nodes.
-    """
+    """Delete everything but nodes and cluster properties."""
     cib = session.draft.cib
     kept = Cib(tuple(o for o in cib.objects if isinstance(o, Properties) or (isinstance(o, Node) and not nodes)))
     kept = with_members(session, cib, kept)

@@ -55,8 +55,8 @@ def configure_show(
     In a selection, tag:TAG selects the members of a tag, and related:ID selects an object with everything that it
     refers to or that refers to it. `and` between two selections gives their intersection.
 
-    On a terminal, passwords are masked; obscure:PATTERN also masks the values whose names match. The ids of sets and
-    rules are printed only if something refers to them; --ids prints them all, as in saved files.
+    Passwords are masked on a terminal, but not if the output of hashell is a pipe or a file; obscure:PATTERN also masks
+    the values whose names match. Saved files have all ids of sets and rules, as with --ids.
     """
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)
@@ -114,7 +114,7 @@ def configure_get_property(
 
     For a property that is not set, it prints the default.
 
-    Without names, print all that are set.
+    Without names, it prints all that are set.
     """
     values = properties(session.cib()).values
     rows = []

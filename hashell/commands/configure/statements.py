@@ -1,4 +1,8 @@
-"""The statements of the configure language as commands: each adds an object to the draft."""
+"""The statements of the configure language as commands: each adds an object to the draft.
+
+Inside `configure`, a line such as `node show` declares a node only in a file or script, if attributes follow, or if the
+cluster has a node of that name.
+"""
 
 from __future__ import annotations
 
@@ -33,8 +37,7 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
 
     Attributes that are not mentioned stay as they are.
 
-    Inside `configure`, the commands of the level `node` come first: `node show` lists the nodes. Such a line declares
-    a node only in a file or script, if attributes follow, or if the cluster has a node of that name.
+    Inside `configure`, the commands of the level `node` come first: `node show` lists the nodes.
     """
     return _add(session, "node", statement)
 
@@ -94,7 +97,7 @@ def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
 def configure_group(session: Session, statement: Rest) -> Outcome:
     """Keep primitives on one node, and start them in order.
 
-    The members of a group stop in reverse order.
+    The members of a group stop in reverse order. See hashell-constraints(7).
     """
     return _add(session, "group", statement)
 
@@ -123,7 +126,7 @@ def configure_clone(session: Session, statement: Rest) -> Outcome:
 def configure_ms(session: Session, statement: Rest) -> Outcome:
     """Define a promotable clone, in crmsh's older spelling.
 
-    This is `clone` with meta promotable=true.
+    This is the same as `promotable`.
     """
     return _add(session, "ms", statement)
 
@@ -155,7 +158,7 @@ def configure_promotable(session: Session, statement: Rest) -> Outcome:
 def configure_location(session: Session, statement: Rest) -> Outcome:
     """Prefer or avoid a node for a resource.
 
-    The score sets the strength of the preference; inf and -inf are mandatory.
+    The score sets the strength of the preference; inf and -inf are mandatory. See hashell-constraints(7).
     """
     return _add(session, "location", statement)
 
@@ -174,7 +177,8 @@ def configure_location(session: Session, statement: Rest) -> Outcome:
 def configure_colocation(session: Session, statement: Rest) -> Outcome:
     """Keep resources on the same node, or apart.
 
-    The first resource runs on the same node as the second, or with a negative score on another one.
+    The first resource runs on the same node as the second, or with a negative score on another one. See
+    hashell-constraints(7).
     """
     return _add(session, "colocation", statement)
 
@@ -188,7 +192,7 @@ def configure_colocation(session: Session, statement: Rest) -> Outcome:
 def configure_order(session: Session, statement: Rest) -> Outcome:
     """Start one resource before another.
 
-    They stop in reverse order.
+    They stop in reverse order. See hashell-constraints(7).
     """
     return _add(session, "order", statement)
 

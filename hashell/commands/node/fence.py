@@ -36,8 +36,7 @@ def node_fence(
     The node is fenced even if it is running resources. With --wait, the command returns when the node is off, or fails
     with the device's error; the cluster then keeps trying.
 
-    With --confirm, no device is called: you confirm that the node is powered off. If it is not, its resources will run
-    on two nodes at once.
+    If you give --confirm for a node that still runs, its resources will run on two nodes at once.
     """
     if confirm + off + reboot > 1:
         raise Usage("Give only one of --confirm, --off and --reboot.")

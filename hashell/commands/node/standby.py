@@ -1,4 +1,7 @@
-"""`node standby`, `online`, `maintenance` and `ready`."""
+"""`node standby`, `online`, `maintenance` and `ready`.
+
+At the prompt of the level `node`, `maintenance off` offers to end the cluster's maintenance if the node has none.
+"""
 
 from __future__ import annotations
 
@@ -146,8 +149,6 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
 
     The cluster does not start, stop or monitor anything on these nodes. The default is the node that the shell is
     connected to. End the maintenance with `node ready` or `off`, or limit it with `for 30min`.
-
-    At the prompt of the level `node`, `maintenance off` offers to end the cluster's maintenance if the node has none.
     """
     asked = _read_request(session, nodes, is_all=all_)
     if nodes == ("off",) and not all_ and _means_cluster(session, asked):

@@ -1,4 +1,8 @@
-"""Chooses the command that `undo` takes back, or says why there is none. It never passes over a user's command."""
+"""Chooses the command that `undo` takes back, or says why there is none. It never passes over a user's command.
+
+A command that changed nothing, or only files, a draft or a shadow, is not in question. If the last command cannot be
+reversed, the refusal has the version of the one before it.
+"""
 
 from __future__ import annotations
 

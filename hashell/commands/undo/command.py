@@ -17,16 +17,15 @@ def undo(session: Session, version: VersionRef | None = None) -> Outcome:
     Scripts need --yes.
 
     Your commands are those that your user ran on any node or in the web UI; under sudo, the invoking user counts.
-    Commands that changed nothing, or only files, a draft or a shadow, are skipped. Values written by agents are kept.
-    Commands run while the cluster had no DC are not in the log.
+    Commands that did not change the cluster are skipped. Values written by agents are kept. Commands run while the
+    cluster had no DC are not in the log.
 
     `undo` refuses if someone has since changed or moved the same objects. It cannot reverse fencing, a cleanup, a
-    restart, a change to a transient attribute or ticket, or work on machines such as `cluster rolling`. It then prints
-    the version of your previous command.
+    restart, a change to a transient attribute or ticket, or work on machines such as `cluster rolling`.
 
     If a resource cannot move back, the exit code is 1. Each daemon remembers the placement before the last 20 commands
     until it restarts; beyond that, only the configuration is restored, with a warning. If `undo` is interrupted, run it
-    again to continue.
+    again.
 
     On Pacemaker, you must specify the version. Inside the `configure` level, `undo` affects only the draft.
     """

@@ -1,4 +1,7 @@
-"""Keeps `validate-with` true: the schema that a document names must allow what the document contains."""
+"""Keeps `validate-with` true: the schema that a document names must allow what the document contains.
+
+A schema that does not is replaced by the oldest one that does.
+"""
 
 from __future__ import annotations
 

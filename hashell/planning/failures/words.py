@@ -1,4 +1,8 @@
-"""Says why an operation has failed, in the words of the service."""
+"""Says why an operation has failed, in the words of the service.
+
+The cause is chosen from the agent's output or the unit's journal. If it is not the last line, that follows after a
+slash, or below the next step. A line of the journal is shortened to 400 characters.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,9 @@
 
 Pacemaker is idle meanwhile, but starts nothing that it has yet to probe there. A node that runs only Corosync never
 joins.
+
+If a change needs a node that is still joining, the command waits for it. A stop waits for such a node, too, because the
+resource may run there. In maintenance mode, it fails instead.
 """
 
 from __future__ import annotations

@@ -10,6 +10,9 @@ forecast puts the next attempt of a failing service; that alone does not count. 
 
 The rule lists the exceptions, because no forecast knows what follows a failure, or an attribute that an agent sets.
 On a healthy and idle cluster there are none, and the rule costs no plan.
+
+A standby also waits for any action under way on its node. Pacemaker itself carries out a change only after its running
+actions have ended.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Findings about resources that crash again and again, although each run is too long for the daemon to slow it down."""
+"""Findings about resources that crash again and again, although each run is too long for the daemon to slow it down.
+
+Each member of a group is counted by itself. Failures from before all nodes ran 0.5.0 do not count.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,11 @@
 """The findings about what is over: the newest and the gravest incident with time and cause, and a count of the rest.
 
 What has one cause counts once: the loss of a node, its fencing, and the outages that follow are one incident here.
+
+A fencing is graver than a lost node, a failed start and a crash, in this order; a long outage comes before them all. A
+hashelld that was killed or crashed, and was back before its node was lost, is an incident too; a clean restart is none.
+Every node keeps the output of the newest failure of each operation on each node, so the cause outlasts a reboot and a
+cleanup.
 """
 
 from __future__ import annotations

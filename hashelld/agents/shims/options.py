@@ -161,7 +161,7 @@ def usage_of(program: str, known: Known) -> str:
     ]
     ignored = "".join(f"  {known.shown(name)}: {reason}\n" for name, reason in known.harmless.items())
     usage = "Usage:\n" + "".join(f"  {line}\n" for line in lines)
-    return usage + (f"Ignored elsewhere:\n{ignored}" if ignored else "") + "See hashell-tools(7).\n"
+    return usage + (f"Ignored elsewhere:\n{ignored}" if ignored else "") + "See hashell-pacemaker(7).\n"
 
 
 def _name_of(spelling: str, options: dict[str, str]) -> str | None:

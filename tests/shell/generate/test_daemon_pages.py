@@ -69,11 +69,11 @@ def test_every_parameter_of_fencing_devices_is_described():
     name = re.compile(r"pcmk_(?:[a-z]+|\{\w+\})(?:_[a-z]+)*(?![\w{])")
     found = {re.sub(r"\{\w+\}", "ACTION", one) for module in modules() for one in name.findall(module.text)}
     known = for_each_action(found - NOT_FOR_USERS - {"pcmk_ACTION"}) | _FENCER
-    assert for_each_action(set(rows("hashell-fencing.7.md", "## DEVICE PARAMETERS"))) == known
+    assert for_each_action(set(rows("hashell-configure.7.md", "## DEVICE PARAMETERS"))) == known
 
 
 def test_defaults_of_fencing_devices_are_those_of_the_fencer():
-    defaults = rows("hashell-fencing.7.md", "## DEVICE PARAMETERS")
+    defaults = rows("hashell-configure.7.md", "## DEVICE PARAMETERS")
     assert defaults["pcmk_action_limit"] == f"`{AT_ONCE_DEFAULT}`"
     assert defaults["pcmk_ACTION_retries"] == f"`{TRIES_DEFAULT}`"
 
