@@ -12,11 +12,12 @@ from hashell.grammar.registry import EVERYWHERE, all_commands
 from tests.manual.commands import Commands
 from tests.manual.configuration import Configuration
 from tests.manual.examples import mistakes_in
-from tests.manual.pages import PAGES, README, broken_links, links_of
+from tests.manual.pages import PAGES, broken_links, links_of
 from tests.tidy.sources import ROOT
 
 
 START = ROOT / "man" / "hashell.7.md"
+DEVELOPMENT = ROOT / "man" / "internals" / "hashell-development.7.md"
 FROM_HELP = ("hashell.1.md", "hashell-configure.7.md")
 
 
@@ -55,6 +56,13 @@ def test_links(page):
         pytest.fail(f"{page.name}: {', '.join(broken)}", pytrace=False)
 
 
-def test_the_start_page_links_to_every_page():
-    linked = {link.partition("#")[0] for _label, link in links_of(START.read_text(encoding="utf-8"))}
-    assert {page.name for page in PAGES if page not in (README, START)} - linked == set()
+@pytest.mark.parametrize("first", [START, DEVELOPMENT], ids=lambda page: page.name)
+def test_the_first_page_of_a_folder_links_to_all_others(first):
+    linked = {link.partition("#")[0] for _label, link in links_of(first.read_text(encoding="utf-8"))}
+    assert {page.name for page in first.parent.glob("*.md") if page != first} - linked == set()
+
+
+def test_no_installed_page_names_one_that_is_not_installed():
+    internal = ["{}({})".format(*page.stem.rsplit(".", 1)) for page in DEVELOPMENT.parent.glob("*.md")]
+    texts = {page.name: page.read_text(encoding="utf-8") for page in START.parent.glob("*.md")}
+    assert [(page, name) for page, text in texts.items() for name in internal if name in text] == []
