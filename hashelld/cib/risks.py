@@ -2,7 +2,7 @@
 
 A change that brings one in needs --force. A configuration that has one already can be changed in any other way.
 
-`undo`, `configure rollback` and `revert`, and the `load` of a CIB that Pacemaker has run only warn.
+`undo`, `configure rollback`, `revert` and the `load` of a CIB that Pacemaker has run need no --force, and only warn.
 """
 
 from __future__ import annotations

@@ -3,8 +3,8 @@
 Only the daemon's log, the record of incidents and the time for a unit's stop use this. It relies on entries that are
 not acknowledged yet and on what peers say of themselves, so no vote, fencing or takeover may depend on it.
 
-Events such as `peer.lost` then have the level `info` or `debug`. A node still logs an error if it is left without
-quorum, or finds none within `initdead` after its start.
+After a clean stop, events such as `peer.lost` have the level `info` or `debug`. A node still logs an error if it is
+left without quorum, or finds none within `initdead` after its start.
 """
 
 from __future__ import annotations

@@ -8,8 +8,7 @@ An acknowledgement is a record of its own beside its incident, so any node can w
 of a failure and its cleanup are such records, too: one for each node, resource and operation, which the next one
 replaces.
 
-That a daemon was killed or has crashed is recorded by the next one, which finds its socket. Each new or changed
-incident is the effect `Record`. Only on the node that noticed it, `is_first` is true: this is the place to send alerts.
+That a daemon was killed or has crashed is recorded by the next one, which finds its socket.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
 """The checks that every message of a peer has to pass before it is handled (hashelld-safety(7), TIME AND NETWORK).
 
-Only self-checks, on which no decision depends, are taken at any age. A time stamp of the sender would not help, because
-clocks differ.
+Only self-checks, on which no decision depends, are taken at any age.
 """
 
 from __future__ import annotations

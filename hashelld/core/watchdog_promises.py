@@ -14,8 +14,8 @@ A configuration *binds* a node if `no-quorum-policy` is stop, suicide or fence, 
 
 - A node promises only while its watchdog is armed. Nothing else stops its resources if the daemon hangs.
 - All entries that it has stored must bind it, or it could apply a maintenance after its promise.
-- Only a DC that has not reached the node since before its own entry may ignore that entry. A node that hears of a
-  maintenance but cannot answer keeps running.
+- A DC may ignore its own entry that releases a node, but only if it has not reached that node since before the entry. A
+  node that hears of a maintenance but cannot answer keeps running.
 - The DC judges only after its barrier, and sends a lost node nothing. It could otherwise overlook a maintenance that
   the last DC has acknowledged, or tell the node of one itself.
 - A node that expects a live migration resets itself when its time is up, or when it is told to end without a DC. The

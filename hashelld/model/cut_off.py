@@ -1,6 +1,6 @@
 """How a node tells the cluster that it is cut off from the network of some addresses: by a transient attribute.
 
-The addresses then move, and no failure is counted.
+The addresses then move if they can, and no failure is counted.
 """
 
 from __future__ import annotations

@@ -5,9 +5,8 @@ because 0.5.0 would take a daemon without them for an old one, and because they 
 
 A name is never reused, and a daemon ignores the names that it does not know.
 
-A daemon that hears older ones at its start ends before they notice it, and its node stays off. If its own old daemon
-was killed or has crashed, it stays, so that its node is not fenced, but does not join. An older node or arbiter that
-returns to an upgraded cluster takes no part and gives no vote. It takes twice `initdead` to stop.
+An older node or arbiter that returns to an upgraded cluster takes no part and gives no vote. It takes twice `initdead`
+to stop.
 """
 
 from __future__ import annotations

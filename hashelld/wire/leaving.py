@@ -1,7 +1,7 @@
 """How the shell announces that several nodes are about to leave (hashelld-safety(7), Nodes leave together).
 
 It lists them in the transient attribute `#leaving` of the last one. The DC lets only those go that have asked. The
-attribute ends with its daemon, or a minute after the shell has last set it.
+attribute ends with its daemon.
 """
 
 from __future__ import annotations

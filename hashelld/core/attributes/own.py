@@ -4,7 +4,7 @@ They last for a life of the node: from a start of its daemon, over any number of
 the daemon stops its resources and ends, or the log says that the node is off. A write that was held while the node was
 away counts only for the life in which it was made (hashelld-safety(7), Attributes last as long as services).
 
-In maintenance, only a fencing ends them. A change is noted before it is confirmed.
+In maintenance, the log ends them only with a fencing. A change is noted before it is confirmed.
 """
 
 from __future__ import annotations

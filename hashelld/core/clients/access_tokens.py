@@ -2,8 +2,8 @@
 
 Only hashes are kept, in memory and in the store, so nobody can sign in with what the daemon knows.
 
-Only root may ask for another user's token. A connection that presents one has the groups and rights that its owner has
-at each request. When the token ends or is revoked, or the owner's account is closed, every request on it is refused.
+A connection that presents a token has the groups and rights that its owner has at each request. When the owner's
+account is closed, every request on it is refused.
 """
 
 from __future__ import annotations

@@ -7,8 +7,7 @@
 - It is the last choice for DC. If it is elected, it hands the role over once another node has the whole log and hears
   the same nodes.
 
-A daemon whose file makes it the arbiter says so in its beats, and carries out no order. It does not start if its store
-has it as a member.
+A daemon whose file makes it the arbiter says so in its beats, and carries out no order.
 """
 
 from __future__ import annotations

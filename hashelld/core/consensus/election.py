@@ -18,12 +18,7 @@ Three kinds of candidate win without a quorum of the newest electorate: the surv
 that the administrator forces (`stand_forced`), and a former DC that withdraws its own change of the electorate
 (`NodeState.can_withdraw`).
 
-A candidate with a newer log need not be in the voter's electorate: the voter may have missed its addition. A candidate
-that has accepted the winner no longer counts its own votes, which could become a quorum of a smaller electorate.
-
-For slow machines, a candidate asks for votes while it writes its own, so that the voters do not become candidates
-meanwhile. Of nodes that ask for pre-votes together, the one with the newer log or the lower name goes first. The pause
-between requests does not grow, because a failover may be waiting.
+The pause between the requests for pre-votes grows only up to `again_ms`, because a failover may be waiting.
 """
 
 from __future__ import annotations

@@ -6,8 +6,7 @@
   that elected it: by the old one, it could acknowledge nothing. The confirmations that the others are off follow, so
   that a later DC knows of them, too.
 
-A file that names other voters later is reported, and not followed. A DC that withdraws its own change of the electorate
-replaces that entry, and all after it, with its first one.
+A file that names other voters later is reported, and not followed.
 """
 
 from __future__ import annotations

@@ -4,9 +4,7 @@ The entry that gives the vote also ends `two_node` and the tie-breaker. With an 
 the cluster would then survive less than before.
 
 An arbiter has to store all that was acknowledged at the request. It and all connected voters have to answer a beat that
-the DC sent after that. An entry that once added an arbiter of the same name gives it no vote. For a disk, every full
-node has to read back what it writes, with the same `interval` and `tko`. No node writes to a disk without a vote that
-has a sector of another cluster. The DC waits 10 s or `warntime` for all that, and four intervals more for a disk.
+the DC sent after that. No node writes to a disk that has no vote yet if it finds a sector of another cluster there.
 """
 
 from __future__ import annotations

@@ -3,10 +3,9 @@
 Three places say whether a node is remote: the log, the configuration and hashelld.toml. Of a member, only the log
 counts, and commits cannot contradict it. A node is added only while the other two agree.
 
-A founding with `remote = true` makes the node a member at once, and does not wait for it; after `initdead` it is
-fenced. One that a commit adds becomes a member when it has joined and stored the log. Until then, nobody waits for it
-or fences it. `status` reports every disagreement. The claim of a pair concerns the peer alone: the new DC then accounts
-for the remote nodes.
+A founding does not wait for a remote node, but resources do: one that is missing is fenced after `initdead`. One that a
+commit adds becomes a member when it has joined and stored the log. Until then, nobody waits for it or fences it. The
+claim of a pair concerns the peer alone: the new DC then accounts for the remote nodes.
 """
 
 from __future__ import annotations

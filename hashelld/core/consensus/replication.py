@@ -17,8 +17,6 @@ This is Raft's log replication; "acknowledged" is Raft's "committed".
 
 Acknowledged entries are replaced only after a force-start, a split of two nodes without fencing, or the loss of stored
 data. The node that had them keeps them aside. If a commit is among them, it reports that history is lost.
-
-A node that is far behind takes the entries a few at a time.
 """
 
 from __future__ import annotations

@@ -1,8 +1,6 @@
 """Remembers which resources are down or new: that decides about holds and fencing (`hashelld.policy.gains`).
 
 Histories cannot show that: they end with a fencing, a cleanup or the restart of a daemon.
-
-A resource is new if it was added under this DC or, during the failure, under the one before it.
 """
 
 from __future__ import annotations

@@ -8,8 +8,9 @@ by its watchdog or by leaving, and then get the resource (hashelld-safety(7), Th
   migration to it, and it was probed after the last gap in that knowledge.
 - Until then, it may not leave, nor end in its own maintenance.
 
-A target with a watchdog answers only when that is armed. A new daemon expects a migration, too. If the resource is
-renamed meanwhile, the probe of the new id finds the guest; if it is deleted, it has to be stopped by hand.
+A target with a watchdog answers only when that is armed. A new daemon expects a migration, too. If the source's daemon
+ends during the migration of a renamed resource, the probe of the new id finds the guest. That of a deleted resource has
+to be stopped by hand.
 """
 
 from __future__ import annotations

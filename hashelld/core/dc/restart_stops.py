@@ -5,8 +5,8 @@
 - Its pins end in the same way, once what they hold is back, or the cluster is at rest.
 - A wrong guess is safe: this only changes the configuration, and the next plan decides what may start.
 
-So the resource starts 2 to 4 s after its stop has finished. If nothing starts it, `status` and `check` report the
-unfinished restart after 15 seconds, or after 10 minutes while the cluster is busy.
+Without its shell, the resource starts 2 to 4 s after its stop has finished. If nothing starts it, `status` and `check`
+report the unfinished restart after 15 seconds, or after 10 minutes while the cluster is busy.
 """
 
 from __future__ import annotations

@@ -4,9 +4,7 @@ Every wait that no timer ends is looked for here, unless `status` tells of it fr
 or of planning that fails. After `initdead`, beyond the timeout of an operation, the wait is logged once, and the status
 of every node has it as a notice until it ends. Nothing here changes what the DC does.
 
-A notice says what is awaited and what to do, makes `check` warn, and is logged as `dc.waits`. Commits, confirmations,
-departures, returns and changes of votes wait for a quorum to store them. Probes, notifications and unfencing are
-orders.
+A notice says what is awaited and what to do, makes `check` warn, and is logged as `dc.waits`.
 """
 
 from __future__ import annotations

@@ -5,9 +5,9 @@
 - If the node is back and the stop fails once more, the resource is blocked, as with on-fail=block.
 - The count is part of the node's record in `core.absences`, so every later DC knows it.
 
-While a ticket is not granted, the node is fenced anyway, because another site may start the resource. A DC that loses
-its quorum while the device works cannot record the answer. The next DC fences the lost node again, which is not
-counted, and may interrupt its boot.
+If the resource has lost a ticket, the node is fenced anyway, because another site may start it. A DC that loses its
+quorum while the device works cannot record the answer. The next DC fences the lost node again, which is not counted,
+and may interrupt its boot.
 """
 
 from __future__ import annotations

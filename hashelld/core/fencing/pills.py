@@ -5,9 +5,8 @@
   each node learns whether its peers have noticed that its own sbd has ended.
 - A node whose own sbd does not read takes that as a sign that others do not either, unless they have said so since.
 
-A pill does not count for a node that was lost before it could say anything about the device. If `fence_sbd` finds an
-earlier pill and reports "off" at once, a reset is sent and waited for. A node whose sbd ends unnoticed has only msgwait
-to stop. The watchdog mode `sbd`, and systemd, which stops hashelld before sbd, make that unlikely.
+A node whose sbd ends unnoticed has only msgwait to stop. The watchdog mode `sbd`, and systemd, which stops hashelld
+before sbd, make that unlikely.
 """
 
 from __future__ import annotations

@@ -8,9 +8,7 @@ For PostgreSQL, the node reads `postmaster.pid`, because pgsql's monitor would l
 agents are probed, and what they write is dropped. A standby is ignored. The probe of Redis fails if redis.conf lacks
 the agent's `unixsocket`: then only the guard of its unit helps.
 
-A primary that is found is critical. The node stops it, and the unit whose main process a PostgreSQL server is. A
-demotion may discard the old data, so it follows only if the agent refuses the stop. The node only reports the primary
-if no DC reports another one, if the clone is not managed or in maintenance, or after three stops within ten minutes.
+A primary that is found is critical. The node stops it, and the unit whose main process a PostgreSQL server is.
 """
 
 from __future__ import annotations

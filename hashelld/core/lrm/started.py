@@ -4,7 +4,8 @@ Rule: a record begins before the start, or with the probe that finds the instanc
 that has used it and finds nothing, or when the administrator takes the service out of the cluster. Until then, agents
 get what it says, whatever is configured.
 
-A service is taken out with `configure delete --keep-running`, or with a cleanup that names a deleted resource.
+A service is taken out with `configure delete --keep-running`, or with a cleanup that names a deleted resource which the
+cluster would not stop.
 """
 
 from __future__ import annotations

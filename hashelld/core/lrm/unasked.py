@@ -7,8 +7,7 @@ with a call that changes nothing. When that works, the mark goes, and the next p
 If the node never had the agent or secret, a probe counts as "stopped". If it has lost the file, or the secret changed
 during a migration to it, it reports `cannot-probe`. A restart of the daemon or a cleanup makes it forget that it had
 the file; for an unmanaged resource, a cleanup does so only after that report. A file on a disk that an earlier resource
-mounts is not lost while nothing is mounted there. If the secret of a start is gone for good, another one and a cleanup
-help.
+mounts is not lost while nothing is mounted there.
 
 The end of a process is evidence only if the node has watched it while the resource was managed: in maintenance, people
 restart services by hand.

@@ -5,8 +5,7 @@ came without their copy, and tells the count in its own beats. A link that loses
 
 Being narrow never makes a node lost: TCP may use smaller packets than the MTU allows, and work well.
 
-`status` names a narrow link, and messages prefer another one. The DC does not hand over to a node whose links to a lost
-peer are narrow, too.
+`status` names a narrow link, and messages prefer another one.
 """
 
 from __future__ import annotations

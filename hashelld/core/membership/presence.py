@@ -1,9 +1,8 @@
 """Which peers are there, judged by their beats. All changes of a peer's presence are here.
 
-The DC also loses a member whose beats have said for a deadtime that it misses the DC's messages. A member does not
-count a DC whose beats have not named it for a deadtime. A node that misses a peer's messages keeps asking for them, and
-every node answers. Otherwise two members would never notice that their link works again, and one would fence the other
-as soon as it is DC.
+The DC also loses a member whose beats have said for a deadtime that it misses the DC's messages. A node that misses a
+peer's messages keeps asking for them, and every node answers. Otherwise two members would never notice that their link
+works again, and one would fence the other as soon as it is DC.
 """
 
 from __future__ import annotations

@@ -3,9 +3,6 @@
 The reports travel with the self-checks, which may lag, above all when the network that fails is the one that they use.
 An old report that the gateway answers would move an address for nothing. So heartbeats, which take all links, name the
 sender's newest report, and no other counts.
-
-A node says its verdict in the transient attribute `#cut-off-` and the interface. Witnesses aside, it is cut off if a
-peer has a carrier while it has none, or a steady link while its own keeps dropping.
 """
 
 from __future__ import annotations

@@ -3,8 +3,6 @@
 An agent must see everything that had ended when its operation was ordered: a replica that is told of a promotion asks
 at once who is promoted. But an order can overtake the DC's report of the cluster. So a query waits until this node has
 a report that the DC made after the newest order, and the configuration that belongs to it.
-
-If making the answer takes more than 100 ms or a quarter of `deadtime`, a shell gives it instead.
 """
 
 from __future__ import annotations

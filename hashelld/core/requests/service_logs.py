@@ -2,8 +2,8 @@
 
 The reader is a program that runs like the service's agent. So nothing waits for it, and its secrets are masked.
 
-So restricted users do not see the lines either. A `logfile` is read as the program's `user`, and is followed across
-logrotate's copytruncate.
+The lines count as an agent's output, which restricted users do not see. A `logfile` is read as the program's `user`,
+and is followed across logrotate's copytruncate.
 """
 
 from __future__ import annotations

@@ -5,7 +5,8 @@ voter stays, or the time is over, it ends without an entry in the log.
 
 A node with a broken disk (hashelld-safety(7), A node with a broken disk ends) exits with 1. With fencing it is then
 fenced, because it cannot say that it has left. It applies no further entries and carries out no order. When an order is
-overdue, the DC drops them all, and counts the node as not joined. The node falls silent:
+overdue, the DC drops them all, and counts the node as not joined. While resources are left to stop, the node falls
+silent:
 
 - when a stop fails or cannot be run, or an unmanaged resource remains, but not in maintenance;
 - at once if the disk with /bin/sh returns errors, and after `initdead` if only that of the state directory does;

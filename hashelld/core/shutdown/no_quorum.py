@@ -1,8 +1,8 @@
 """no-quorum-policy: what this node does with its resources when it has not heard a DC with a quorum for too long.
 
-Resources that the policy keeps go down if their ticket is not granted, with what is ordered after them on this node. A
-promoted role is only demoted if `loss-policy` is demote or fence. Nobody is fenced, and `loss-policy=freeze` prevents
-no stop.
+Resources that the policy keeps go down if their ticket is not granted, with what is ordered after them on this node. If
+only the promoted role needs the ticket, and `loss-policy` is demote or fence, the instance is demoted instead. Nobody
+is fenced, and `loss-policy=freeze` prevents no stop.
 
 The wait of a remote node is safe. With fencing, its resources start elsewhere only after it is fenced. Beside a pair,
 it does not promise that its watchdog would reset it; in other clusters, its watchdog does not wait. Without fencing,

@@ -1,10 +1,6 @@
 """How many actions may run at the same time: `batch-limit`, `node-action-limit` and `migration-limit`.
 
 Actions count for as long as they run, whichever plan has ordered them. Otherwise each new plan would add as many again.
-
-Fencing does not count, nor do orders to a lost node. A monitor that waits for more than five minutes for its first run
-counts as successful until then, so that the cluster comes to rest. Without a `batch-limit`, 30 actions run at once, and
-5 more beside those that have run for 5 s, up to 120 in all. A limit that the user has set is never exceeded.
 """
 
 from __future__ import annotations

@@ -6,12 +6,8 @@ the resources that containers, colocations and orders link, also orders that onl
 An action under way has *locks*. A stop, a demote or a migration does not begin while one that it heeds is taken.
 
 While a probe is under way, a related resource stops only to restart on the same node, and only if that start waits
-neither for a probe nor for a move. Some waits reach beyond a family:
-
-- A healthy resource that moves to balance the nodes, or whose utilization counts, waits for all probes. The start of
-  the latter waits for the stops that make room on its node.
-- A new resource waits for the stop of a deleted one, and that stop for the probes on its node: they may be one service.
-- A stop on a node that keeps no record of what it runs waits for the earlier stops there.
+neither for a probe nor for a move. A healthy resource that moves to balance the nodes, or whose utilization counts,
+waits for all probes. A start for which utilization counts waits for the stops that make room on its node.
 """
 
 from __future__ import annotations

@@ -4,9 +4,9 @@ The question teaches nobody anything, so a node can ask whether it has the addre
 (RFC 5227). For IPv6 it is an ordinary neighbour solicitation: that of duplicate address detection would make the start
 of the same address on another node fail.
 
-The shell asks before a change adds an address, and only warns if that address would not start. An address that a node
-already has is taken over. The daemon asks in the background after each start, so no failover waits. Nobody asks for the
-addresses of clones.
+The shell asks before a change adds an address. A duplicate then needs a confirmation, unless the address would not
+start. An address that a node already has is taken over. The daemon asks in the background after each start, so no
+failover waits. Nobody asks for the addresses of clones.
 """
 
 from __future__ import annotations

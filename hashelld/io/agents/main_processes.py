@@ -3,9 +3,6 @@
 A main process is one that an agent has left behind, so that init or another reaper has adopted it. Its children are not
 watched, not even the server of a wrapper. A wrapper either ends with its server, or restarts it, as `mysqld_safe` does.
 A monitor in that gap would fail, the stop would find nothing to stop, and the server would come up behind it.
-
-Up to eight main processes are watched for each resource: marked processes, and the one in its pid file or in
-`postmaster.pid`. If marked processes keep exiting while the resource is healthy, only older ones are watched.
 """
 
 from __future__ import annotations

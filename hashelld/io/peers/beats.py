@@ -1,9 +1,4 @@
-"""Heartbeats: a separate thread with its own UDP sockets, so that a busy loop never makes a node look dead.
-
-Every node sends to every other one, so what all do at once grows with the square of their number. In a large cluster,
-beats that tell of a change are therefore further apart. A beat without news does not wake the loop, which fetches the
-newest beats before it handles anything else.
-"""
+"""Heartbeats: a separate thread with its own UDP sockets, so that a busy loop never makes a node look dead."""
 
 from __future__ import annotations
 

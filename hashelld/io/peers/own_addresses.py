@@ -5,8 +5,8 @@ of addresses that only a local route or a VRF provides.
 
 If a peer lists other networks, as an arbiter with one address does, the route to it decides among the node's addresses.
 The kernel chooses only if none has the peer's family, and for new connections while the daemon is short of file
-handles. The log and `status` name a missing address. A machine with none of them may be another one with a copy of the
-files.
+handles. The log and `status` name a missing address. The daemon does not start on a machine with none of them, which
+may be another one with a copy of the files.
 """
 
 from __future__ import annotations

@@ -4,9 +4,9 @@ The work begins in the loop. If it is not done after `PATIENCE_MS`, the daemon f
 continues where it is, and the daemon gives it up. So quick work costs no process, and slow work is not begun twice.
 A daemon that is short of processor time does not fork; see `slices`.
 
-The check of a commit always forks. For a node's own plans, the loop waits only if two in a row were outdated, or if the
-node has to decide at once: whether to reset itself, to end in maintenance, or how long to wait before it fences its
-peer.
+A long check of a commit forks even then. For a node's own plans, the loop waits only if two in a row were outdated, or
+if the node has to decide at once: whether to reset itself, to end in maintenance, or how long to wait before it fences
+its peer.
 """
 
 from __future__ import annotations

@@ -1,9 +1,6 @@
 """Carries out `CheckMachine`. Files and interfaces have one thread, and each disk has another: any of them may hang.
 
 The questions for duplicate addresses have one, too, because they wait for the network.
-
-The look at files and interfaces is repeated every 2 s, or less often if it takes more than 0.5 % of a processor. An SBD
-disk that has not answered for 5 s is unreadable.
 """
 
 from __future__ import annotations

@@ -3,9 +3,8 @@
 It does not matter whether the resource may run there: it may have been started by hand. Of an anonymous clone, one
 instance is probed on each node, because this finds any other instance, too.
 
-If `batch-limit` leaves no room for all probes, hashelld probes a resource on all nodes and starts it before it probes
-the next ones. All probes go first if the plan stops anything, if a colocation has a negative score, or with a
-`placement-strategy`: then the place of one resource depends on what the probes of others find.
+If `batch-limit` leaves no room for all probes, starts may go between them. They do not if a colocation has a negative
+score, or with a `placement-strategy`: then the place of one resource depends on what the probes of others find.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@ There is such a history only if an older daemon has tried the resource, or if it
 
 What such a history shows as active is stopped, and a failure of that stop only blocks it. A node does not call an agent
 that never works, even if the DC orders it: it answers that the agent is not installed, and that a stop is done. It does
-call that of a file system, which may be mounted whatever its type is.
+call the agent of a file system, because that may be mounted whatever its type is.
 """
 
 from __future__ import annotations

@@ -3,8 +3,8 @@
 A resource has just failed on a node for ten minutes after an operation has failed there, or the node was fenced for it.
 A cleanup ends it sooner, and so does a run of 30 s on any node, unless the daemon there has restarted since. A
 recurring monitor counts only in a crash loop. After a fencing, the start takes place elsewhere even while it keeps
-failing there, until a cleanup. A start on the fenced node itself is no gain: the node may not come back, and its other
-services would stop.
+failing on the other nodes, until a cleanup. A start on the fenced node itself is no gain: the node may not come back,
+and its other services would stop.
 """
 
 from __future__ import annotations

@@ -8,11 +8,8 @@ wait may last, the more alike the two have to be. Everything follows from the hi
 
 - While a deleted resource stops, every new one waits, also if it comes a commit later.
 - If it cannot stop, new resources with the same type of agent wait, and `status` names them.
-- With `stop-orphan-resources=false`, the start of one with the same agent and parameters waits. So does a resource that
-  has the former agent and parameters of another.
-
-After the stop, those that a probe had found running on that node are probed again. So a service that had both ids for a
-while is started again.
+- With `stop-orphan-resources=false`, the start of one with the same agent and parameters waits.
+- If the old id has other parameters now, a resource with its former agent and parameters waits.
 """
 
 from __future__ import annotations

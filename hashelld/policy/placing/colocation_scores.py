@@ -2,8 +2,6 @@
 
 The dependent follows its primary ("this with"). The primary takes its dependents' preferences into account ("with
 this"), multiplied by the constraint's score.
-
-A dependent's preferences count once for each chain of colocations that leads to it.
 """
 
 from __future__ import annotations

@@ -4,8 +4,6 @@ Any standby may have confirmed the last write. PAF compares only those that run,
 and a restart sets that back to the start of a WAL segment. So its choice is safe only if too few standbys to confirm a
 write are absent or restarted. The DC gives a standby the permanent score -1 when it starts or its primary is replaced.
 The next monitor of a primary rates it again.
-
-A synchronous standby that lags by more than `maxlag` keeps a low positive score: it may be the only one with a commit.
 """
 
 from __future__ import annotations

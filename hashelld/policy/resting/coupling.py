@@ -3,9 +3,8 @@
 While one of them is in use, no resource is left out of a plan. Whoever adds such a way to the policy engine has to add
 it here, too. The load of the nodes is not among them, because `Turn` records it.
 
-The ways are unfencing, a `fencing-device`, a `placement-strategy`, `require-all=false`, dates in rules, references, and
-a deleted resource that runs. Everything is also planned while a node is fenced or leaves, and after a change of a node,
-its attributes, a fail count, a property, a default, a tag or a template.
+Everything is also planned while a node is fenced or leaves, and after a change of a node, its attributes, a fail count,
+a property, a default, a tag or a template.
 """
 
 from __future__ import annotations

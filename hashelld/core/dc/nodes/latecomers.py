@@ -7,9 +7,6 @@
   or lost before it has joined, the cluster goes on without it. Another fencing would change nothing: it would come back
   in the same state, again and again.
 - Any other late node may run resources. It is fenced after `node-pending-timeout`, if that is set.
-
-Each new daemon cancels the fencing of the one before it, so a slow device may never act. The notice therefore says to
-stop hashelld on that node, which is then lost and fenced.
 """
 
 from __future__ import annotations

@@ -3,8 +3,6 @@
 - Pictures are numbered in each epoch. A member that was sent the last one gets only what has changed.
 - A whole picture goes to a member that has joined, or has missed one.
 - Whatever is sent is encoded once for all receivers.
-
-The more members there are, the longer changes are collected.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ While plans fail, `node fence` and `cluster stop` are refused, but a confirmatio
 waits for a plan, and logs why. The survivor of a pair still fences its peer. A node's own plans and the check of a
 commit get only a few seconds of processor time, and a commit whose check fails is refused.
 
-After a report that counts as late, the DC orders the actions that are ready, abandons the plan, and plans again.
+If a report counts as having come after the plan, the DC orders the actions that are ready, and then plans again.
 """
 
 from __future__ import annotations

@@ -1,8 +1,4 @@
-"""How fast the DC acts: when it plans after a change (`transition-delay`), and how much it orders at once.
-
-While a DC reads messages later than `deadtime`, it plans only once every 600 ms, or `deadtime` if that is shorter.
-While the cluster acts, readers get a tenth of the loop's time, and none is held back for more than 2 s.
-"""
+"""How fast the DC acts: when it plans after a change (`transition-delay`), and how much it orders at once."""
 
 from __future__ import annotations
 

@@ -5,8 +5,7 @@
 - A grant for which this DC has no lease does not count. It is void as soon as no node is awaited that might bring one.
 - A renewal leads to no plan, no line in the daemon's log and none in the history.
 
-What an arbiter or a remote node remembers of a lease does not count: they may be somewhere else. A lost ticket also
-stops what must run with its resources, and no such stop waits for a probe on a missing node.
+A lost ticket also stops what must run with its resources, and no such stop waits for a probe on a missing node.
 """
 
 from __future__ import annotations

@@ -3,9 +3,6 @@
 Rule: while the agent answers, a sign that has gone decides nothing. Only the result of the monitor counts, and there is
 no watch in maintenance. If the agent does not answer, the sign is the only evidence. So it is watched then in any case,
 and also until the agent has answered a stop or another change of the role.
-
-When a sign goes, the monitor with the shortest interval runs. It may still succeed just after a main process has
-exited, so it is then repeated after 0.1, 1 and 5 seconds. A watch begins with the first monitor that succeeds.
 """
 
 from __future__ import annotations

@@ -2,10 +2,6 @@
 
 Rule: a resource that was not probed yet may be running. It is probed, and what it needs is not stopped before that.
 A stop that fails keeps only what its resource needs from being stopped.
-
-A failed stop is tried again every five seconds. Unless it is told to end, a daemon that has just started first waits
-for `initdead` + `deadtime` + `restart_grace`, so that a cluster whose daemons have all restarted can form again without
-an outage.
 """
 
 from __future__ import annotations

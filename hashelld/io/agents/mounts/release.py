@@ -7,10 +7,10 @@ Each holder loses as little as possible (hashelld-safety(7), A disk is free befo
 - A mount that is left after that is detached: one made by hand, or the copy that a namespace has only inherited.
 - If that is not possible, the processes of that namespace are ended.
 
-The node frees the disk 3 s after the agent has ended, and logs `mount.freed`. Processes get the same signals as what a
-failed start has left, and none with `force_unmount=false`. Before Linux 6.5, an inherited mount cannot be replaced by
-an empty directory. A probe fails like a stop, but ends nothing. The reason names the holder, unless that is a loop
-device, an overlay, or a copy below the root of a sandbox, which stays only if the node's own mounts are not shared.
+The node logs what it does as `mount.freed`. Processes get the same signals as what a failed start has left, and none
+with `force_unmount=false`. Before Linux 6.5, an inherited mount cannot be replaced by an empty directory. A probe fails
+like a stop, but ends nothing. The reason names the holder, unless that is a loop device, an overlay, or a copy below
+the root of a sandbox, which stays only if the node's own mounts are not shared.
 
 No proof is needed for network shares, cluster file systems, read-only mounts, and bind mounts of what the node has
 mounted itself. Another disk that the agent leaves at the directory stays there.
