@@ -304,4 +304,9 @@ def limits_page() -> str:
 
 
 def _listed(rows: Iterable[Limit]) -> str:
-    return "\n".join(f"- {one.what}: **{one.amount_text}**. {one.past}".rstrip() for one in rows)
+    return "\n".join(_row(one) for one in rows)
+
+
+def _row(limit: Limit) -> str:
+    row = f"- {limit.what}: **{limit.amount_text}**."
+    return f"{row} If exceeded: {limit.past}" if limit.past else row

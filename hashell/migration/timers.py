@@ -3,9 +3,7 @@
 One rule holds for every kind: hashelld tolerates a pause as long as the silence after which the old cluster gave a node
 up. With less, it would fence a node, or take its services over, for a pause that used to be harmless.
 
-`deadtime` is that pause plus twice `keepalive`. The pause is Heartbeat's `deadtime`; for corosync and cman, `token`
-plus `consensus`, with corosync's `token_coefficient`; for keepalived, `advert_int` * (`down_timer_adverts` + 1) of the
-slowest instance.
+`deadtime` is that pause plus twice `keepalive`.
 """
 
 from __future__ import annotations

@@ -1,7 +1,5 @@
 """`cluster reconfigure`: gives all nodes another hashelld.toml while their resources run.
 
-- Each node keeps its `name`, `state`, `socket`, and the paths of the key and the quorum disk. Differences between nodes
-  are also kept for `realtime`, the watchdog's `mode` and `device`, [quorum.ping], [agents] and [log].
 - Transient attributes, including promotion scores, outlast the restart.
 - The command refuses if an operation does not end within 15 s. For a service that keeps failing, it enters maintenance
   anyway, and lets the current attempt end.

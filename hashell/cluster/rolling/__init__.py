@@ -1,7 +1,6 @@
 """`cluster rolling`: patch and reboot one node after the other, while the services run on the others.
 
 - A turn first waits for the operations of the node's resources, their other instances and their dependents.
-- Not even --force accepts a loss of quorum, or a resource that would stay on the node.
 - A service that was already failing again and again on all nodes gets only a warning. The run waits for its start only
   if something has to stop after it. One that works on one node and cannot start on another needs a cleanup or --force,
   because the run might stop its last good copy.

@@ -4,6 +4,5 @@ Most lines are hashell's own commands. The modules here translate words that crm
 crmsh takes from Pacemaker's tools.
 
 At the prompt of `crm`, `hashell status` gives hashell's answer, and shadows and `options` are hashell's. Refused are
-`-D uppercase`, -H, -X, --scriptdir, CRM_CONFIG_FILE, `configure erase nodes`, `cib new` without a name, and `options
-user`. Other values of -D, and -R, are ignored.
+`-D uppercase`, -H, -X, --scriptdir, and CRM_CONFIG_FILE. Other values of -D, and -R, are ignored.
 """
