@@ -316,7 +316,7 @@ def shell_page() -> str:
         "[hashell-configure(7)](hashell-configure.7.md), [hashell-automation(7)](hashell-automation.7.md), "
         "[hashelld(8)](hashelld.8.md), [hashelld.toml(5)](hashelld.toml.5.md)",
     )
-    return page("hashell", 1, "shell of a high-availability cluster", parts)
+    return page("hashell", 1, "shell of a high-availability cluster: commands, options and exit codes", parts)
 
 
 def _secrets() -> tuple[str, ...]:
