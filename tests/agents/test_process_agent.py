@@ -13,7 +13,6 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -25,7 +24,7 @@ from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 from tests.e2e.released.releases import LAST_RELEASE, unpack
-from tests.labs.waiting import let_pass, wait_until
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 120.0
@@ -67,6 +66,15 @@ class Agent:
     def keeper(self) -> int:
         return int(self.out.with_suffix(".note").read_text().split()[0])
 
+    def copier(self) -> int:
+        """The session of the processes that copy the output."""
+        mark = f"files={self.out.with_suffix('')}".encode()
+
+        def sessions() -> list[int]:
+            return [os.getsid(pid) for pid in pids_with(mark) if os.getsid(pid) != os.getsid(0)]
+
+        return wait_until(sessions, LIMIT_S, "the output is copied")[0]
+
     def cue(self, pid: int) -> list[str]:
         """Let the program go on to its end. Returns the lines of the monitor that finds that."""
         (self.folder / "cue").touch()
@@ -98,11 +106,20 @@ def lives(pid: int) -> bool:
         return False
 
 
-def members_of(session: int, but: int = 0) -> list[int]:
+def pids_with(variable: bytes) -> list[int]:
     found = []
     for folder in Path("/proc").glob("[0-9]*"):
         with suppress(OSError):
-            if os.getsid(pid := int(folder.name)) == session and pid != but and lives(pid):
+            if variable in (folder / "environ").read_bytes().split(b"\0") and (folder / "comm").read_text() == "sh\n":
+                found.append(int(folder.name))
+    return found
+
+
+def members_of(session: int) -> list[int]:
+    found = []
+    for folder in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            if os.getsid(pid := int(folder.name)) == session and lives(pid):
                 found.append(pid)
     return found
 
@@ -249,12 +266,21 @@ def test_a_failed_run_has_its_own_lines_and_its_signal_and_the_file_has_all_runs
     assert (agent.run("start"), agent.lines()) == (1, ["first", "typo", "exited with status 3"])
     pid = agent.start(command=f"sh -c 'ulimit -c 0; {ON_CUE}; echo second; kill -SEGV $$'", start_wait="0")
     assert (agent.cue(pid), agent.run("stop")) == (["second", "killed by SIGSEGV"], 0)
+    wait_until(lambda: "SIGSEGV" in agent.out.read_text(), LIMIT_S, "the output is copied")
     assert agent.out.read_text().splitlines()[1:] == [
         *("first", "typo", "[hashell] program has ended: exited with status 3"),
-        *(f"[hashell] program has started as process {pid}", "second"),
+        *(f"[hashell] program has started as process {pid}", "second", ""),
         "[hashell] program has ended: killed by SIGSEGV",
     ]
     assert [(file.name, file.stat().st_mode & 0o777) for file in agent.out.parent.iterdir()] == [("rsc:0.out", 0o600)]
+
+
+def test_a_failure_tells_little_but_keeps_the_message_of_a_long_trace(agent: Agent):
+    """hashelld masks all of it in one turn of its loop."""
+    (agent.folder / "text").write_text("served\n" * 9_000 + f"IOException: {'full ' * 1_000}\n" + "\tat A.b\n" * 900)
+    agent.parameters |= {"command": "sh -c 'cat text; exit 1'", "start_wait": "100"}
+    assert agent.run("start") == 1
+    assert (agent.lines()[-2].startswith("IOException: full"), len(agent.said) < 4_200) == (True, True)
 
 
 def test_the_monitor_waits_for_a_slow_keeper_but_not_for_the_children_of_the_program(agent: Agent):
@@ -267,14 +293,15 @@ def test_the_monitor_waits_for_a_slow_keeper_but_not_for_the_children_of_the_pro
 @pytest.mark.gate
 def test_lines_before_a_silence_are_no_cause_and_the_keeper_needs_no_file_of_the_agent(agent: Agent):
     copy = shutil.copytree(AGENTS, agent.folder / "ocf")
-    code = copy / "hashell/_process"
-    code.write_text(code.read_text().replace("RECENT_S = 60", "RECENT_S = 1"))
     agent.agents = copy
     pid = agent.start(command=f"sh -c 'echo no cache: Permission denied; {ON_CUE}; echo giving up; exit 1'")
     agent.agents = AGENTS
     shutil.rmtree(copy)
     wait_until(lambda: agent.out.exists() and "no cache" in agent.out.read_text(), LIMIT_S, "the line is read")
-    let_pass(1.1)
+    assert agent.run("monitor", 1_000) == 0
+    for file, age_s in ((agent.out, 80), (agent.out.with_suffix(".seen"), 70)):
+        os.utime(file, (0, time.time() - age_s))
+    assert agent.run("monitor", 1_000) == 0
     assert agent.cue(pid) == ["giving up", "exited with status 1"]
 
 
@@ -316,23 +343,40 @@ def test_any_user_can_open_the_output_by_name(agent: Agent, user: str, before: s
     assert (agent.run("start"), agent.lines()) == (1, ["out", "err", "exited with status 1"])
 
 
-@pytest.mark.gate
 def test_a_program_goes_on_when_its_keeper_is_killed(agent: Agent):
-    """It needs no monitor for that, as in maintenance. The next monitor has the output kept again."""
-    talk = f"{ON_CUE}; rm cue; seq 100000; echo >written$round"
-    pid = agent.start(command=f"sh -c 'for round in 1 2 3; do {talk}; done; exec {SLEEP}'")
-    for number in (1, 2, 3):
-        keeper = agent.keeper()
-        wait_until(partial(members_of, keeper, but=keeper), LIMIT_S, "the keeper has its drain")
-        if number < 3:
-            kill(keeper)
-        (agent.folder / "cue").touch()
-        agent.line_in(f"written{number}")
-        assert (agent.start(), agent.keeper() == keeper) == (pid, number == 3)
-        if number < 3:
-            wait_until(partial(is_over, keeper), LIMIT_S, "the drain has ended")
-    assert (agent.run("stop"), lives(pid), members_of(keeper)) == (0, False, [])
+    """It needs no monitor for that, as in maintenance. Its output is still kept."""
+    pid = agent.start(command=f"sh -c '{ON_CUE}; seq 100000; echo >written; exec {SLEEP}'")
+    copier = agent.copier()
+    kill(agent.keeper())
+    (agent.folder / "cue").touch()
+    agent.line_in("written")
+    assert (agent.start(), agent.run("stop"), lives(pid)) == (pid, 0, False)
+    wait_until(lambda: is_over(copier), LIMIT_S, "the copy has ended")
     assert "".join(file.read_text() for file in sorted(agent.out.parent.iterdir())[::-1]).endswith("\n100000\n")
+
+
+def test_a_program_goes_on_when_the_loop_that_copies_its_output_is_killed(agent: Agent):
+    agent.start(command=f"sh -c '{ON_CUE}; seq 100000; echo >written; exec {SLEEP}'")
+    agent.line_in("Process/rsc:0.out")
+    for pid in set(members_of(copier := agent.copier())) - {copier}:
+        kill(pid)
+    (agent.folder / "cue").touch()
+    agent.line_in("written")
+
+
+def test_only_small_programs_stay_beside_the_program(agent: Agent):
+    agent.start()
+    agent.line_in("Process/rsc:0.out")
+    programs = {Path(f"/proc/{pid}/exe").resolve() for pid in (agent.keeper(), *members_of(agent.copier()))}
+    assert programs == {Path(shutil.which(name)).resolve() for name in ("/bin/sh", "dd")}
+
+
+def test_the_program_ignores_no_signal_and_has_only_its_own_handles(agent: Agent):
+    pid = agent.start()
+    ignored = int(Path(f"/proc/{pid}/status").read_text().partition("SigIgn:")[2].split()[0], 16)
+    assert [one for one in signal.Signals if ignored & 1 << (one - 1)] == []
+    handles = Path(f"/proc/{pid}/fd")
+    wait_until(lambda: {one.name for one in handles.iterdir()} == {"0", "1", "2", "9"}, LIMIT_S, "sleep is loaded")
 
 
 def test_the_keeper_holds_nothing_and_ignores_a_pkill(agent: Agent):
@@ -344,12 +388,12 @@ def test_the_keeper_holds_nothing_and_ignores_a_pkill(agent: Agent):
     assert (agent.run("monitor"), Path(f"/proc/{pid}").exists()) == (7, False)
 
 
-def test_a_stop_ends_a_keeper_whose_fifo_somebody_else_has(agent: Agent):
+def test_a_stop_ends_a_keeper_that_hangs(agent: Agent):
     agent.start()
-    keeper = agent.keeper()
-    with agent.out.with_suffix(".fifo").open("w"):
-        assert agent.run("stop") == 0
-        wait_until(lambda: is_over(keeper), LIMIT_S, "the keeper has ended")
+    keeper, copier = agent.keeper(), agent.copier()
+    os.kill(keeper, signal.SIGSTOP)
+    assert agent.run("stop") == 0
+    wait_until(lambda: not lives(keeper) and is_over(copier), LIMIT_S, "the keeper has ended")
 
 
 @pytest.mark.gate
@@ -357,8 +401,9 @@ def test_a_stop_ends_a_keeper_whose_fifo_somebody_else_has(agent: Agent):
 def test_a_talkative_program_fills_neither_memory_nor_disk(agent: Agent, flood: str):
     pid = agent.start(command=f"sh -c '{flood} | head -c 40M; echo >written; {ON_CUE}; echo; echo bye; exit 1'")
     agent.line_in("written")
-    status = Path(f"/proc/{agent.keeper()}/status").read_text()
-    assert int(status.partition("VmHWM:")[2].split()[0]) < 30_000
+    for shell in pids_with(f"HA_RSCTMP={agent.folder}".encode()):
+        with suppress(FileNotFoundError):
+            assert int(Path(f"/proc/{shell}/status").read_text().partition("VmHWM:")[2].split()[0]) < 30_000
     assert agent.cue(pid)[-2:] == ["bye", "exited with status 1"]
     assert sum(file.stat().st_size for file in agent.out.parent.iterdir()) < 2**21
 
@@ -379,11 +424,18 @@ def test_a_full_file_system_hinders_neither_the_start_nor_the_program_nor_the_st
 
 def test_a_new_resource_deletes_only_old_output(agent: Agent):
     agent.out.parent.mkdir()
-    for name, days in (("gone.out", 40), ("gone.out.1", 40), ("quiet.out.note", 40), ("failed.out", 1)):
+    for name, days in (
+        ("gone.out", 40),
+        ("gone.out.1", 40),
+        ("quiet.out.note", 40),
+        ("quiet.out.out", 40),
+        ("failed.out", 1),
+    ):
         agent.out.with_name(name).touch()
         os.utime(agent.out.with_name(name), (0, time.time() - days * 86_400))
     assert (bool(agent.start()), agent.run("stop")) == (True, 0)
-    assert sorted(file.name for file in agent.out.parent.iterdir()) == ["failed.out", "quiet.out.note", "rsc:0.out"]
+    kept = {file.name for file in agent.out.parent.iterdir()} - {"rsc:0.out"}
+    assert kept == {"failed.out", "quiet.out.note", "quiet.out.out"}
 
 
 @pytest.mark.gate
@@ -405,11 +457,7 @@ def test_the_stop_succeeds_if_somebody_has_deleted_the_files_of_the_keeper(agent
 
 
 def test_a_program_goes_on_while_its_output_cannot_be_written(agent: Agent):
-    """A FIFO without a reader blocks the keeper's writes, as a file system does that is frozen for a backup."""
-    pid = agent.start(command=f"sh -c '{ON_CUE}; seq 500000; echo >written; exec {SLEEP}'")
-    agent.line_in("Process/rsc:0.out")
-    agent.out.unlink()
-    os.mkfifo(agent.out)
-    (agent.folder / "cue").touch()
+    agent.out.mkdir(parents=True)
+    pid = agent.start(command=f"sh -c 'seq 500000; echo >written; exec {SLEEP}'")
     agent.line_in("written")
     assert (agent.run("stop"), lives(pid)) == (0, False)
