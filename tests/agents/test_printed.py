@@ -67,6 +67,22 @@ def test_each_whole_line_comes_once_also_across_a_rotation(log: Follower):
     assert Follower(log.file).read(limit=3) == b"cc\ndd\ne\n"
 
 
+def test_a_file_that_was_renamed_with_its_date_is_followed(log: Follower):
+    """The program does not open its logfile again."""
+    for name in ("log-20270101", "log-20270102.gz", "log.1"):
+        log.file.with_name(name).touch()
+        os.utime(log.file.with_name(name), (0, 0))
+    log.append(b"a\nb\n")
+    log.read()
+    renamed = log.file.rename(f"{log.file}-20270109")
+    log.file.touch()
+    Follower(renamed).append(b"c\n")
+    log.file.with_name("log-2").write_text("of another program\n")
+    assert (log.read(), log.has_skipped) == (b"c\n", False)
+    log.append(b"d\n")
+    assert (log.read(), log.has_skipped) == (b"d\n", False)
+
+
 def test_the_last_line_of_a_program_that_has_ended_needs_no_newline(log: Follower):
     log.append(b"a\nout of mem")
     assert log.read() == b"a\n"
