@@ -20,7 +20,8 @@ from hashell.api.worker import off_main_thread
 from hashell.client.connect import choose, keep_files_in_demo
 from hashell.client.variables import file_named, shadow_named
 from hashell.errors import HashellError, Refused, Usage, error_for
-from hashell.grammar.bind import resolve
+from hashell.grammar.bind import Call, call_at, resolve
+from hashell.grammar.mistake import BadLine
 from hashell.grammar.registry import Command
 from hashell.grammar.words import join, split
 from hashell.settings import HOST, prefer
@@ -32,18 +33,14 @@ Place = str | os.PathLike[str]
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
 _LEADING: Final = frozenset({"--yes", "-y", "--force", "-F", "--dry-run", "--json"})
 """Options that may also stand before the command, as they do after `hashell`."""
-_ENDLESS: Final = "it does not end by itself"
+_ENDLESS: Final = "it does not end by itself; to follow the cluster, use events()"
 _NO_STATE: Final = "it would switch to a shadow, but each call stands alone"
 _REFUSED: Final = {
     "mon": "it needs a terminal; use status() and events()",
     "web": _ENDLESS,
-    "status --watch": f"{_ENDLESS}; use events()",
-    "events --follow": "use events()",
-    **dict.fromkeys(("resource logs --follow", "resource logs -f"), _ENDLESS),
-    "metrics --listen": _ENDLESS,
     **dict.fromkeys(("cib new", "cib use", "cib import"), _NO_STATE),
 }
-"""Commands, some only with an option, that a program cannot run; and why."""
+"""Commands that a program cannot run; and why."""
 
 
 def connect(
@@ -202,13 +199,16 @@ def _words(line: str) -> tuple[str, ...]:
     rest = [word.text.partition("=")[0] for word in words[target.used :]]
     if "--help" not in rest:
         _admit(target.command, rest)
+    with suppress(BadLine):  # The command itself reports that.
+        call = call_at(join([word.text for word in words]), "", None)
+        if isinstance(call, Call) and call.endless_option and "--help" not in rest:
+            raise Usage(f"{call.command.path} {call.endless_option} is not possible from Python: {_ENDLESS}")
     return tuple(word.text for word in (*words[: target.used], *options, *words[target.used :]))
 
 
 def _admit(command: Command, rest: list[str]) -> None:
-    for name in (command.path, *(f"{command.path} {word}" for word in rest)):
-        if name in _REFUSED:
-            raise Usage(f"{name} is not possible from Python: {_REFUSED[name]}")
+    if command.path in _REFUSED:
+        raise Usage(f"{command.path} is not possible from Python: {_REFUSED[command.path]}")
     if command.level == "options" and command.changes:
         raise Usage(f"{command.path} is not possible from Python: it would change the environment of this process")
     if command.path == "demo" and (not rest or rest[0].startswith("-")):

@@ -34,6 +34,7 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
+ENDLESS: Final = ("watch", "follow", "listen")
 _AS_IN_CRMSH: Final = {
     **dict.fromkeys(("co", "con"), "configure"),
     **dict.fromkeys(("f", "fa", "fai", "fail"), "failcount"),
@@ -73,6 +74,11 @@ class Call(msgspec.Struct, frozen=True, kw_only=True):
     common: frozenset[str] = frozenset()
     wait_ms: int | None = None
     """How long --wait may take; None: no time was given."""
+
+    @property
+    def endless_option(self) -> str:
+        """The option with which the command runs until Ctrl-C; empty if it has none."""
+        return next((f"--{name}" for name in ENDLESS if self.options.get(name)), "")
 
 
 def resolve(line: str, words: list[Word], level: str) -> Target:

@@ -29,8 +29,6 @@ REFUSED: Final = {
     **{f"configure {name}": _NO_DRAFT for name in ("commit", "undo", "redo", "refresh", "resume", "merge")},
 }
 """Commands that cannot run here, with the reason."""
-ENDLESS: Final = ("watch", "follow", "listen")
-"""With one of these options, a command runs until Ctrl-C."""
 
 
 def result_of(session: Session, line: str, status: StatusIs | None = None) -> Result:
@@ -64,8 +62,8 @@ def _refusal(call: Call | Target | None) -> str:
         return f"demo needs the terminal for as long as it runs. {_LEAVE}"
     if call.command.level == "cib":
         return f"Shadows are chosen and changed at the prompt. {_LEAVE}"
-    if option := next((name for name in ENDLESS if call.options.get(name)), ""):
-        return f"{path} --{option} needs the terminal for as long as it runs. {_LEAVE}"
+    if call.endless_option:
+        return f"{path} {call.endless_option} needs the terminal for as long as it runs. {_LEAVE}"
     if path in ("cluster import", "cluster export") and "pacemaker" in call.arguments[:1]:
         return "" if call.options.get("dry_run") else f"{path} pacemaker needs the terminal for ssh. {_LEAVE}"
     if "-" in (*call.arguments, *call.options.values()) and path != "configure save":

@@ -215,7 +215,7 @@ class Prompt:
             call = call_at(step.command, self._session.level, None)
         except HashellError:
             return
-        if isinstance(call, Call) and (call.options.get("follow") or call.options.get("watch")):
+        if isinstance(call, Call) and call.endless_option:
             raise Usage(
                 f"{call.command.path} goes on until Ctrl-C, so this prompt cannot pass its output on. "
                 f"For | and >, run it in your shell: hashell {call.command.path} ..."

@@ -95,6 +95,14 @@ def test_a_command_that_would_ask_needs_yes(cluster):
     assert ids(cluster) == []
 
 
+@pytest.mark.parametrize(
+    "line", ["status --watch", "events --follow", "resource logs web -f", "metrics --listen=nonsense"]
+)
+def test_a_command_that_does_not_end_is_refused(cluster, line):
+    with pytest.raises(Usage, match="does not end by itself"):
+        cluster.run(line)
+
+
 def test_options_may_stand_before_the_command(cluster):
     before = ids(cluster)
     cluster.run("--dry-run -y configure erase")

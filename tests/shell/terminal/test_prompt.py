@@ -100,7 +100,15 @@ def test_a_warning_is_printed_once(terminal, more):
     assert printed.count("is shorter than the recommended") == printed.count("[short-timeout]") == 1
 
 
-@pytest.mark.parametrize("line", ["resource logs a -f | cat", "events --follow > /dev/null", "status --watch | cat"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "resource logs a -f | cat",
+        "events --follow > /dev/null",
+        "status --watch | cat",
+        "metrics --listen nonsense | cat",
+    ],
+)
 def test_what_goes_on_until_control_c_is_not_printed_past_a_pipe(terminal, line):
     assert "cannot pass its output on" in answer_to(terminal("dumb", 200), f"{SHORT}; {line}")
 

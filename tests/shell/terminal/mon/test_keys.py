@@ -7,10 +7,11 @@ import re
 import pytest
 from msgspec.structs import replace
 
+from hashell.grammar.bind import ENDLESS
 from hashell.grammar.registry import all_commands
 from hashell.terminal.mon.jobs import Asks, Lost, Said, Waits
 from hashell.terminal.mon.keys import CHANGES
-from hashell.terminal.mon.lines import ENDLESS, REFUSED
+from hashell.terminal.mon.lines import REFUSED
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FAILURE, Incident
 from tests.shell.memory import NOON_MS, WEB
