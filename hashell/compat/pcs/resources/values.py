@@ -17,11 +17,11 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import Alert
 from hashelld.model.agents.metadata import Metadata
+from hashelld.model.options import newer_role
 from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, Tag, pairs_of, value_of, with_value
 
 
 _WHOLE: Final = re.compile(r"-?\d+\Z")
-_ALIKE_ROLES: Final = ({"Started", "Unpromoted", "Slave"}, {"Promoted", "Master"})
 
 
 def with_values(sets: tuple[AttributeSet, ...], values: Mapping[str, str]) -> tuple[AttributeSet, ...]:
@@ -126,8 +126,12 @@ def _place(operations: list[Operation], wanted: Options, *, is_own: bool) -> int
         roles = {at: operations[at].option("role") or "Started" for at in same}
         same = [at for at in same if roles[at] == role]
         if is_own and not same:
-            same = [at for at in roles if any({role, roles[at]} <= alike for alike in _ALIKE_ROLES)]
+            same = [at for at in roles if _monitored_role(roles[at]) == _monitored_role(role)]
     return same[0] if same else None
+
+
+def _monitored_role(role: str) -> str:
+    return "Unpromoted" if role == "Started" else newer_role(role)
 
 
 def meta(job: Job) -> Changed:
