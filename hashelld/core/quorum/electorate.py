@@ -105,10 +105,14 @@ def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ..
             yield f"{told_outside(name)} (to add it: configure node {name}; if it is gone: cluster remove {name})"
         elif members.get(name, votes) != votes:
             given = counted(votes, "vote")
-            yield f"hashelld.toml on this node gives {name} {given}, but in the cluster it has {members[name]}"
+            yield _outdated(f"gives {name} {given}, but in the cluster it has {members[name]}")
     for mode, said, counts in _modes(file, state.electorate):
         if said != counts:
-            yield f"hashelld.toml on this node says {mode} {_said(said)}, but in the cluster it is {_said(counts)}"
+            yield _outdated(f"says {mode} {_said(said)}, but in the cluster it is {_said(counts)}")
+
+
+def _outdated(difference: str) -> str:
+    return f"hashelld.toml on this node {difference} (correct a copy of the file, and run: cluster reconfigure FILE)"
 
 
 def _other_arbiter(file: Electorate, state: Checkpoint) -> Iterator[str]:

@@ -155,10 +155,12 @@ def test_differences_between_the_file_and_the_cluster_are_listed() -> None:
     found = list(disagreements(electorate("a2 b d", LOWEST), state(THREE)))
     assert found == [
         "hashelld.toml on this node does not name c, so this node cannot reach it",
-        "hashelld.toml on this node gives a 2 votes, but in the cluster it has 1",
+        "hashelld.toml on this node gives a 2 votes, but in the cluster it has 1"
+        " (correct a copy of the file, and run: cluster reconfigure FILE)",
         "hashelld.toml on this node names d, which is not in the cluster "
         "(to add it: configure node d; if it is gone: cluster remove d)",
-        "hashelld.toml on this node says auto_tie_breaker lowest, but in the cluster it is off",
+        "hashelld.toml on this node says auto_tie_breaker lowest, but in the cluster it is off"
+        " (correct a copy of the file, and run: cluster reconfigure FILE)",
     ]
 
 

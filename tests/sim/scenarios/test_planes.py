@@ -347,7 +347,7 @@ def test_toml_differs() -> None:
     assert electorate(world, "n3") == world.founding
     assert (
         "hashelld.toml on this node says wait_for_all on, but in the cluster it is off"
-        in status_of(world, "n3").notices
+        " (correct a copy of the file, and run: cluster reconfigure FILE)" in status_of(world, "n3").notices
     )
 
 
