@@ -299,6 +299,7 @@ def test_lines_before_a_silence_are_no_cause_and_the_keeper_needs_no_file_of_the
     shutil.rmtree(copy)
     wait_until(lambda: agent.out.exists() and "no cache" in agent.out.read_text(), LIMIT_S, "the line is read")
     assert agent.run("monitor", 1_000) == 0
+    wait_until(lambda: agent.line_in("Process/rsc:0.seen") == str(agent.out.stat().st_size), LIMIT_S, "it is seen")
     for file, age_s in ((agent.out, 80), (agent.out.with_suffix(".seen"), 70)):
         os.utime(file, (0, time.time() - age_s))
     assert agent.run("monitor", 1_000) == 0

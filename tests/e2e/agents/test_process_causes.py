@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -58,3 +59,15 @@ def test_a_crash_has_its_signal_and_its_masked_line_after_the_recovery(daemon: D
     wait_until(lambda: "killed by SIGSEGV" in said(daemon, "describe", "job"), LIMIT_S, "the cause is told")
     assert "bad login password=***" in said(daemon, "describe", "job")
     assert "hunter22" not in daemon.log.read_text()
+
+
+def test_a_program_that_an_earlier_daemon_has_started_has_its_cause(daemon: Daemon, tmp_path: Path):
+    (tmp_path / "job").write_text(CRASHES_ONCE)
+    add(daemon, "older", "command=sh job", f"directory={tmp_path}")
+    daemon.end(signal.SIGKILL)
+    logged = len(daemon.log.read_text())
+    daemon.start()
+    wait_until(lambda: "event=plan.done" in daemon.log.read_text()[logged:], LIMIT_S, "the daemon is back")
+    (tmp_path / "crashed").touch()
+    wait_until(lambda: "killed by SIGSEGV" in said(daemon, "describe", "older"), LIMIT_S, "the cause is told")
+    assert "bad login password=***" in said(daemon, "describe", "older")
