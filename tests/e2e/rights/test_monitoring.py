@@ -27,7 +27,8 @@ FILES = {
 }
 CONFIGURATION = """\
 primitive web ocf:hashell:Dummy params password=hushhush op monitor interval=10s
-primitive failing ocf:hashell:Process params command=/bin/false meta migration-threshold=1
+primitive failing ocf:hashell:Process params command="sh -c 'echo private words; exit 1'" start_wait=15 \\
+    meta migration-threshold=1
 property stonith-enabled=false
 """
 AS_USER = """
@@ -40,7 +41,18 @@ for line in sys.argv[4:]:
     print(line, "ends with", hashell.main.main(["--socket", sys.argv[1], *line.split()]), flush=True)
 """
 LOOKS = ("status", "metrics", "configure show", "history log")
+DEFINES = (
+    "resource create more ocf:hashell:Dummy",
+    "resource update web op_sleep=1 --yes --force",
+    "resource delete web --yes",
+)
 CHANGES = ("resource stop web --yes", "resource cleanup", "node standby node1 --yes")
+LOGS = ("resource logs failing", "resource logs failing -f")
+ROLE = """\
+role observer read cib
+acl_target nagios observer
+property enable-acl=true
+"""
 
 
 def run_as(socket: Path, groups: str, *lines: str) -> str:
@@ -73,3 +85,21 @@ def test_monitoring_looks_and_does_nothing_else(tmp_path: Path) -> None:
         with closing(client):
             assert not client.ask(GetStatus()).may_change
             assert "hushhush" not in repr(client.ask(GetCib()))
+
+
+@pytest.mark.parametrize(("groups", "rights"), [(str(MONITORS), ""), ("61000", ROLE)], ids=["monitor", "role"])
+def test_a_reader_neither_defines_resources_nor_reads_their_output(tmp_path: Path, groups: str, rights: str) -> None:
+    with TemporaryDirectory(prefix="hashell-rights-") as folder, LoopbackCluster(Path(folder), ("node1",)) as cluster:
+        Path(folder).chmod(0o755)
+        node = cluster["node1"]
+        node.prefix = with_files(tmp_path / "etc", FILES)
+        cluster.start()
+        node.shell("--force", "apply", "-", "--wait", text=CONFIGURATION + rights)
+        assert "private words" in node.shell("resource", "logs", "failing").ok().out
+        before = node.shell("configure", "show").ok().out
+        told = run_as(node.socket, groups, "status", *DEFINES, *LOGS)
+        assert "status ends with 0" in told
+        assert all(f"{line} ends with 1" in told for line in (*DEFINES, *LOGS)), told
+        assert told.count("user nagios may only look") == len(DEFINES) + len(LOGS), told
+        assert "private words" not in told
+        assert node.shell("configure", "show").ok().out == before
