@@ -30,7 +30,8 @@ sizes and the number of runs.
 - `python -m tests.bench.queries`: The processor time of an agent's `crm_mon` and other queries, beside a real
   Pacemaker. Needs root.
 - `python -m tests.bench.readers`: How much three `check`s on a DC with half a core lengthen a failover. Needs root.
-- `python -m tests.bench.soak`: Whether the memory of daemons and exporter levels off in 10,000 commits.
+- `python -m tests.bench.soak`: Whether the memory of daemons and exporter levels off in 10,000 commits, or with
+  `--failures 5000` in so many failures.
 - `python -m tests.bench.idle`: Processor time and memory of an idle cluster.
 - `python -m tests.bench.pages`: What open pages of `hashell web` cost the daemon in an hour; `--minutes` and `--pages`
   change the measurement.
