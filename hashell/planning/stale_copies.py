@@ -29,7 +29,7 @@ from hashelld.cib.resources import (
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.agents.databases import DRBD, GALERA, LAGGING_SCORE, PAF, PGSQL, REDIS
 from hashelld.model.constraint import Location
-from hashelld.model.history import Role
+from hashelld.model.history import ActionResult, Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive
@@ -315,12 +315,11 @@ class _Copies:
         return any(
             one.is_under_way or abs(self._now_ms - one.ended_ms) < span_ms
             for one in self._nodes[node].status.operations
-            if one.operation in operations and without_number(one.resource) == self.name
+            if one.operation in operations
         )
 
     def _is_late(self, node: NodeId) -> bool:
-        results = self._nodes[node].status.operations if self.agent else ()
-        return any(one.is_late and without_number(one.resource) == self.name for one in results)
+        return bool(self.agent) and any(one.is_late for one in self._nodes[node].status.operations)
 
     def _is_busy(self, node: NodeId) -> bool:
         return self.has_just_done(node, ("start", "promote", "demote", "stop"), 0)
@@ -347,7 +346,18 @@ class _Copies:
 
 
 def _all(cib: Cib, nodes: Sequence[NodeView], now_ms: int = 0) -> Iterator[_Copies]:
-    return (_Copies(cib, nodes, primitive, now_ms) for primitive in cib.derived(promotable_primitives))
+    """Each gets only its own results, so that the histories are searched once."""
+    primitives = cib.derived(promotable_primitives)
+    if not primitives:
+        return
+    results: dict[tuple[NodeId, str], list[ActionResult]] = {(n.node, one.id): [] for n in nodes for one in primitives}
+    for node in nodes:
+        for result in node.status.operations:
+            if (own := results.get((node.node, without_number(result.resource)))) is not None:
+                own.append(result)
+    for one in primitives:
+        views = [replace(n, status=replace(n.status, operations=tuple(results[n.node, one.id]))) for n in nodes]
+        yield _Copies(cib, views, one, now_ms)
 
 
 def _with_score(view: ClusterView, instances: Collection[tuple[str, NodeId]], score: str) -> ClusterView:
