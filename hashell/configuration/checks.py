@@ -143,7 +143,7 @@ def _refusal(diagnostics: Sequence[Diagnostic], origin: Origin, after: str = "")
 
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
-    known = {(found.code, found.message) for found in _known(session, before)}
+    known: set[tuple[str, str]] = set()
     found = [*_verified(after), *_cluster_diagnostics(session, after)]
     for code, find_old in (("order-loop", closing_old_loops), ("contradiction", with_old_contradictions)):
         if objections := [d for d in found if d.code == code and d.is_objection]:
@@ -155,6 +155,8 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     both = (*found, *agents, *(d for d in _secret_diagnostics(session, after) if d.object in changed))
     both += (*_demo_diagnostics(session, before, after), *_unit_diagnostics(session, after, before))
     both += (*_new_risks(session, before, after), *_new_shared_machines(before, after, changed))
+    if both:
+        known |= {(d.code, d.message) for d in _known(session, before)}
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],

@@ -25,7 +25,12 @@ def drift_warning(session: Session, intent: Intent) -> str:
     if not (intent.edits and session.client.has_cluster) or session.is_in_procedure:
         return ""
     cib = session.applied().cib
-    if not (groups := [one for one in map(cib.find, sorted(touched(intent.edits))) if isinstance(one, Group)]):
+    groups = [one for one in map(cib.find, sorted(touched(intent.edits))) if isinstance(one, Group)]
+    try:
+        after = edited(cib, intent.edits) if groups else cib
+    except HashellError:
+        return ""
+    if not any(_loose_members(one, one.members, after) for one in groups):
         return ""
     from hashell.configuration.gate.sentences import would
     from hashell.planning.forecast.consequences import forecast
@@ -33,7 +38,6 @@ def drift_warning(session: Session, intent: Intent) -> str:
 
     try:
         running = {without_number(name) for name, _, _ in active(session.applied_view())}
-        after = edited(cib, intent.edits)
         if not (loose := {one.id: names for one in groups if (names := _loose_members(one, running, after))}):
             return ""
         planned = forecast(session.applied_view(), intent, session.running.meant_to_stop).planned
