@@ -100,12 +100,14 @@ def foresee_failback(
     left = tuple(Delete(one.id) for one in temporary_constraints(start.cib))
     start = replace(start, cib=apply(start.cib, left))
     scoring = partial(with_scores, nodes=() if view is None else nodes, scored=scored_by_agents(start))
-    rested = scoring(at_rest(start))
+    rested = scoring(at_rest(start, session.planner))
     way = _way(session, rested, resources, nodes, past)
     if not way.going and view is None:
         return _nothing(rested, way, resources, nodes)
-    transition, _after = until_idle(start, (lambda idle: with_constraints(scoring(idle), way.constraints),))
-    whole = planned(transition, active(start))
+    transition, _after = until_idle(
+        start, (lambda idle: with_constraints(scoring(idle), way.constraints),), session.planner
+    )
+    whole = planned(transition, active(start, session.planner))
     reasons = {(one.verb, one.resource): one.reason for one in way.planned.changes}
     changes = (replace(one, reason=reasons.get((one.verb, one.resource), one.reason)) for one in whole.changes)
     warnings = (*_failed_starts(way), *(" ".join(one.split()) for one in _staying(way)))
@@ -136,7 +138,10 @@ def _await_rest(session: Session, resources: Sequence[str], nodes: Sequence[Node
     """A home may still be joining or probing, and nobody knows where a resource is while it moves."""
     names = [outermost_of(session.applied().cib, name) for name in resources]
     if not names and session.status().phase != "idle":
-        names = [one.resource for one in _away(session, at_rest(finished(session.applied_view())), nodes, past)]
+        names = [
+            one.resource
+            for one in _away(session, at_rest(finished(session.applied_view()), session.planner), nodes, past)
+        ]
     try:
         settle_resources(session, names, timeout_ms=None if session.options.wait else BUSY_MS)
     except TimedOut as busy:
@@ -152,7 +157,7 @@ def _way(
     names = {outermost_of(view.cib, name) for name in resources} or {one.resource for one in away}
     while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
         names |= more
-    return way_home(view, [one for one in away if one.resource in names], session.agents.metadata)
+    return way_home(view, [one for one in away if one.resource in names], session.agents.metadata, session.planner)
 
 
 def _away(session: Session, view: ClusterView, nodes: Sequence[NodeId], past: Past | None) -> list[Away]:
@@ -186,8 +191,8 @@ def _go(session: Session, way: Way) -> Version:
 
 def _is_unsettled(session: Session, way: Way) -> bool:
     """Does the cluster act on the deletion of the constraints? Then the result is not known yet."""
-    view = session.applied_view()
-    return bool(not_home(view, way.going)) or active(at_rest(view)) != active(view)
+    view, planner = session.applied_view(), session.planner
+    return bool(not_home(view, way.going)) or active(at_rest(view, planner), planner) != active(view, planner)
 
 
 def _release(session: Session, way: Way) -> Version:
@@ -242,7 +247,8 @@ def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Seque
     if way.staying:
         raise Refused("\n".join(_staying(way)))
     tops = tuple(dict.fromkeys(outermost_of(view.cib, name) for name in resources))
-    places = {(outermost_of(view.cib, without_number(name)), node) for name, node, _role in active(view)}
+    found = active(view) if tops or moves_of(view.cib) else ()
+    places = {(outermost_of(view.cib, without_number(name)), node) for name, node, _role in found}
     running = {name for name, _node in places}
     idle = [name for name in tops if name not in running]
     if nodes:
@@ -266,7 +272,8 @@ def _report(session: Session, way: Way, view: ClusterView, before: StatusIs, ver
     names = interrupted(way.planned.changes)
     outages = measured(before, after, names, is_pacemaker=session.client.software == "Pacemaker")
     missing, reach = not_home(now, way.going), reach_of(session)
-    lost = [name for name in lost_services(view, now) if reach.concerns(name, (one.node for one in view.nodes))]
+    gone = lost_services(view, now, session.planner)
+    lost = [name for name in gone if reach.concerns(name, (one.node for one in view.nodes))]
     lines = [_arrived(one, view.cib, outages) for one in way.going if one not in missing]
     own = {name for one in way.going for name in (one.resource, *members_of(view.cib, one.resource))}
     lines += [f"{one.resource} was interrupted for {_span(one)}." for one in outages if one.resource not in own]

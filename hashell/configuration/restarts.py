@@ -65,11 +65,11 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
     cib, restart = session.applied().cib, f"{session.applied().version} {sorted(touched(stop))}"
     owner = f"{crc32(restart.encode()):08x}"
     start = idle(session.applied_view(), ())
-    before = _places(start)
+    before = _places(session, start)
     pinned: set[ResourceId] = set()
     while True:
         stopped = idle(start, (*stop, *pins_of(pinned)))
-        during, after = _places(stopped), _places(idle(stopped, pins_of(pinned)))
+        during, after = _places(session, stopped), _places(session, idle(stopped, pins_of(pinned)))
         disturbed = {name for name, _, _ in before - (during & after)}
         if disturbed <= pinned:
             break
@@ -84,11 +84,11 @@ def pin_edits(session: Session, stop: tuple[Edit, ...]) -> tuple[Edit, ...]:
     return pins_of(pinned)
 
 
-def _places(view: ClusterView) -> set[_Place]:
+def _places(session: Session, view: ClusterView) -> set[_Place]:
     from hashell.planning.forecast.preview import active
 
     found = set()
-    for instance, node, role in active(view):
+    for instance, node, role in active(view, session.planner):
         name = ResourceId(outermost_of(view.cib, without_number(instance)))
         if view.cib.find(name) is not None:
             found |= {(name, NodeId(node), False), (name, NodeId(node), role == Role.PROMOTED.value)}
@@ -110,7 +110,7 @@ def _pin(view: ClusterView, place: _Place, owner: str) -> Location:
 
 
 def _expiring(session: Session, pins: tuple[Edit, ...]) -> Iterator[Edit]:
-    """Pins get their date only for the commit: with it, every plan has to place all resources anew."""
+    """The pins with the date at which they end by themselves."""
     test = DateTest(operation="lt", end=end_of(session, session.options.wait_ms + _PIN_MARGIN_MS))
     for pin in filter(is_pin, (edit.object for edit in pins if isinstance(edit, Put))):
         yield Put(replace(pin, rules=tuple(replace(one, conditions=(*one.conditions, test)) for one in pin.rules)))

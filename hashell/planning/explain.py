@@ -19,7 +19,9 @@ from hashelld.policy.reasons.actions import Reasons
 from hashelld.policy.reasons.blocked import ON_HOLD
 from hashelld.policy.reasons.cannot_run import is_closed
 from hashelld.policy.reasons.promotion import promotion_text, why_none_promoted, why_unpromoted
+from hashelld.policy.resting.unlinked import unlinked
 from hashelld.policy.state.items import Item
+from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -53,13 +55,25 @@ def explain(view: ClusterView, resource: ResourceId) -> Explanation:
 
     The first member decides for a group; the instances of a clone each decide for themselves.
     """
-    ledger = _Ledger()
-    plan = Plan(view, ledger.take)
+    plan, ledger = _plan_for(view, resource)
     situation = plan.situation
     item = situation.by_id.get(resource) or situation.by_base.get(resource)
     if item is None:
         return Explanation(resource, (), (), f"there is no resource '{resource}'", ())
     return _Explainer(plan, ledger, resource).explain(item)
+
+
+def _plan_for(view: ClusterView, resource: ResourceId) -> tuple[Plan, _Ledger]:
+    """A plan that is right for the resource. Unlinked resources count only if the load of the nodes decides."""
+    others = unlinked(view, [resource])
+    if 2 * sum(one.size for one in others.values()) > len(view.cib.resources):  # Otherwise, a try would gain little.
+        ledger, linked = _Ledger(), view.cib.derived(Links).reached([resource])
+        plan = Plan(view, ledger.take, others)
+        heeds_load = any(item.heeds_load for item in plan.situation.items if item.base_id in linked)
+        if not heeds_load and plan.rest() is not None:
+            return plan, ledger
+    ledger = _Ledger()
+    return Plan(view, ledger.take), ledger
 
 
 class _Explainer:

@@ -316,9 +316,12 @@ def _states(
         situation = observed(view)
         return instances_of(situation), blocks_in(situation)
     from hashell.planning.certainty import certain_instances
+    from hashelld.policy.resting.unlinked import observed_around
 
-    known = session.planner.observed(view, among) if among is not None and session.has_planned else None
-    situation = known or observed(view)
+    if among is None:
+        situation = observed(view)
+    else:
+        situation = session.planner.observed(view, among) if session.has_planned else observed_around(view, among)
     return certain_instances(view, _unseen(session.status()), situation), blocks_in(situation)
 
 

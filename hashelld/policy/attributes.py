@@ -22,7 +22,7 @@ from hashelld.model.rule import DateTest, Rule
 from hashelld.policy.rules import Facts, holds, next_change_ms
 
 
-__all__ = ["META_SUFFIX", "PARAMS_SUFFIX", "UTILIZATION_SUFFIX", "Attributes"]
+__all__ = ["META_SUFFIX", "PARAMS_SUFFIX", "UTILIZATION_SUFFIX", "Attributes", "has_date"]
 
 _PLAIN_ROLES: Final = frozenset({"", "started", "unpromoted", "slave"})
 
@@ -71,10 +71,13 @@ class Attributes:
         """The rules that were evaluated so far."""
         return tuple(self._judged.values())
 
-    @property
-    def has_dates_or_references(self) -> bool:
-        """Has any value that was read so far depended on the time, or on a part of another object?"""
-        return self._sets.has_followed or any(map(_has_date, self._judged.values()))
+    def has_dates_or_references(self, apart_from: Iterable[Rule]) -> bool:
+        """Has a value that was read so far depended on a part of another object, or on the time through other rules?"""
+        excused = set(map(id, apart_from))
+        rules = self._judged.items()
+        return self._sets.has_followed or any(
+            _has_reference(r) or (has_date(r) and at not in excused) for at, r in rules
+        )
 
     def holds(self, rule: Rule, facts: Facts) -> bool:
         """Is a rule of this configuration true? Its dates are taken into account in `wake_ms`."""
@@ -161,8 +164,9 @@ def _operation_key(operation: Operation) -> tuple[str, str]:
     return operation.name, "" if role in _PLAIN_ROLES else role
 
 
-def _has_date(rule: Rule) -> bool:
-    return any(isinstance(c, DateTest) or (isinstance(c, Rule) and _has_date(c)) for c in rule.conditions)
+def has_date(rule: Rule) -> bool:
+    """Does a rule depend on the time? References are not followed."""
+    return any(isinstance(c, DateTest) or (isinstance(c, Rule) and has_date(c)) for c in rule.conditions)
 
 
 def _has_reference(rule: Rule) -> bool:

@@ -141,14 +141,13 @@ def _down(cib: Cib, status: NodeStatus, node: NodeId, wanted: tuple[str, str], *
 
 
 def _only_down(transition: Transition) -> Transition:
-    kept: dict[int, int] = {}
-    through: dict[int, tuple[int, ...]] = {}
+    through: dict[int, tuple[int, ...]] = {}  # For each action: its new place, or those of the kept ones before it.
     actions: list[Action] = []
     for index, action in enumerate(transition.actions):
-        after = sorted({kept[b] for first in action.after for b in ([first] if first in kept else through[first])})
+        after = sorted({at for first in action.after for at in through[first]})
         if action.kind is ActionKind.RESOURCE and action.operation in _DOWN:
-            kept[index] = len(actions)
+            through[index] = (len(actions),)
             actions.append(msgspec.structs.replace(action, after=tuple(after), reason="no quorum"))
         else:
-            through[index] = tuple(i for i, at in kept.items() if at in after)
+            through[index] = tuple(after)
     return Transition(tuple(actions))

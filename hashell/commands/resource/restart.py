@@ -158,8 +158,8 @@ def _intend(
     _check_startable(session, stop)
     check_primaries_stay(session, stop)
     cib, where = session.applied().cib, f" on {node}" if node else ""
-    session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
     pins = pin_edits(session, stop)
+    session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
     stages = (apply(cib, (*stop, *pins)), apply(cib, pins), cib)
     session.intend(
         *(f"stop {name}{where}, wait until it is stopped, and start it again" for name in names),

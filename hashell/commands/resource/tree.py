@@ -16,6 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.model.wording import listed
+from hashelld.policy.state.links import Links
 
 
 NAMED_MAX = 4
@@ -31,7 +32,7 @@ def resource_tree(session: Session, resource: ResourceRef | None = None) -> Outc
     """
     cib = session.cib()
     known: dict[str, list[Instance]] = {}
-    for one in instances(session):
+    for one in instances(session, None if resource is None else cib.derived(Links).reached([resource])):
         known.setdefault(one.resource, []).append(one)
 
     def describe(name: str) -> Branch:

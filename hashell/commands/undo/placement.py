@@ -18,6 +18,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed
 from hashelld.policy.active import observed
+from hashelld.policy.plan import Planner
 
 
 Subject: TypeAlias = tuple[ResourceId, bool]
@@ -54,7 +55,7 @@ def way_back(
     unaided = places_of(rested)
     wanted = {one: at for one, at in before.items() if one in unaided and (one in moved or present.get(one) == at)}
     away = list(_away(wanted, unaided))
-    way = way_home(start, with_obstacles(rested, away), metadata_of) if away else Way()
+    way = way_home(start, with_obstacles(rested, away), metadata_of, Planner()) if away else Way()
     if way.going:
         unaided = places_of(at_rest(with_constraints(start, way.constraints)))
     concerned = {one: at for one, at in wanted.items() if one in moved or unaided[one] != at}

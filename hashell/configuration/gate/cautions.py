@@ -72,7 +72,7 @@ def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
     if any(change.verb == "fence" for change in found.planned.changes):
         return ()  # The forecast ends with the node off, but a fenced node usually boots and joins again.
     from hashell.planning.engine import briefly
-    from hashell.planning.readiness.worse import worse
+    from hashell.planning.readiness.worse import concerned_part, worse
 
     try:
         status = session.status()
@@ -80,9 +80,9 @@ def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
         return ()
 
     def compared() -> tuple[str, ...]:
-        idle = found.idle
+        before, idle = concerned_part(found.before, found.after, status) or (found.before, found.idle)
         end_s = time.thread_time() + BUDGET_S
-        return worse(found.before, idle, status, lambda: time.thread_time() < end_s)
+        return worse(before, idle, status, lambda: time.thread_time() < end_s)
 
     try:
         return briefly(found.after, compared)

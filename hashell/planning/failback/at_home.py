@@ -7,7 +7,7 @@ from collections.abc import Container
 from hashell.planning.failback.failovers import Failovers, Past
 from hashelld.model.constraint import Colocation, Location, TicketConstraint
 from hashelld.model.score import INFINITY
-from hashelld.policy.resting.coupling import is_coupled
+from hashelld.policy.resting.coupling import dated_locations, is_coupled
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.resting import Resting, Turn
 from hashelld.policy.state.situation import Situation
@@ -20,6 +20,7 @@ def surely_at_home(situation: Situation) -> dict[str, Resting]:
     The situation is as `located` makes it.
     """
     is_plain = situation.view.may_start and situation.configured == len(situation.items)
+    is_plain = is_plain and not situation.cib.derived(dated_locations)
     if not is_plain or is_coupled(situation) or any(isinstance(c, TicketConstraint) for c in situation.cib.constraints):
         return {}
     found = {}

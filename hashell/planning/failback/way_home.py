@@ -28,9 +28,10 @@ from hashelld.model.ids import ConstraintId
 from hashelld.model.rule import AttributeTest, Condition, DateTest, Rule
 from hashelld.model.score import INFINITY, PROMOTION_SCORE, format_score
 from hashelld.model.wording import listed
-from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition
 from hashelld.policy.pending import pending_operations
+from hashelld.policy.plan import Planner
+from hashelld.policy.resting.unlinked import observed_around
 from hashelld.policy.state.situation import Situation
 
 
@@ -50,25 +51,25 @@ class Way(msgspec.Struct, frozen=True, kw_only=True):
     planned: Planned = Planned(transition=Transition())
 
 
-def way_home(view: ClusterView, wanted: Sequence[Away], metadata_of: MetadataOf) -> Way:
+def way_home(view: ClusterView, wanted: Sequence[Away], metadata_of: MetadataOf, planner: Planner) -> Way:
     """Plan the failback of all that can arrive, stay there, and leave no other service without a node."""
-    going, staying, is_firm = _sorted_out(finished(view), wanted)
-    return _way(view, going, staying, metadata_of, is_firm=is_firm) if going else Way(staying=tuple(staying))
+    going, staying, is_firm = _sorted_out(finished(view), wanted, planner)
+    return _way(view, going, staying, metadata_of, planner, is_firm=is_firm) if going else Way(staying=tuple(staying))
 
 
 def able(view: ClusterView, wanted: Sequence[Away]) -> list[Away]:
     """Those that a failback of all these would bring home."""
-    return _sorted_out(view, wanted)[0]
+    return _sorted_out(view, wanted, Planner())[0]
 
 
-def _sorted_out(view: ClusterView, wanted: Sequence[Away]) -> tuple[list[Away], list[Away], bool]:
+def _sorted_out(view: ClusterView, wanted: Sequence[Away], planner: Planner) -> tuple[list[Away], list[Away], bool]:
     """What can go, what has to stay, and whether it takes bans."""
     staying = [one for one in wanted if not one.is_ready]
     going = [one for one in wanted if one.is_ready]
     while going:
-        is_firm, refused = False, _tried(view, going, is_firm=False)
+        is_firm, refused = False, _tried(view, going, planner, is_firm=False)
         if refused:  # A preference is not enough against an infinite stickiness.
-            is_firm, refused = True, _tried(view, going, is_firm=True)
+            is_firm, refused = True, _tried(view, going, planner, is_firm=True)
         if not refused:
             return going, staying, is_firm
         staying += [replace(one, obstacle=why, advice=advice) for one, (why, advice) in refused.items()]
@@ -76,14 +77,14 @@ def _sorted_out(view: ClusterView, wanted: Sequence[Away]) -> tuple[list[Away], 
     return [], staying, False
 
 
-def at_rest(view: ClusterView) -> ClusterView:
+def at_rest(view: ClusterView, planner: Planner | None = None) -> ClusterView:
     """The cluster after it has done all that it would."""
-    return until_idle(view)[1]
+    return until_idle(view, planner=planner)[1]
 
 
 def not_home(view: ClusterView, going: Sequence[Away]) -> list[Away]:
     """Those that do not work at home, or still work where they were."""
-    situation = observed(view)
+    situation = _observed(view, going)
 
     def has_arrived(one: Away) -> bool:
         top = situation.by_id.get(one.resource)
@@ -95,44 +96,58 @@ def not_home(view: ClusterView, going: Sequence[Away]) -> list[Away]:
     return [one for one in going if not has_arrived(one)]
 
 
-def lost_services(before: ClusterView, after: ClusterView) -> list[str]:
+def lost_services(before: ClusterView, after: ClusterView, planner: Planner) -> list[str]:
     """The primitives that run, or are promoted, before but nowhere afterwards."""
 
     def services(view: ClusterView) -> set[tuple[str, bool]]:
-        return {(name, role == Role.PROMOTED.value) for name, _node, role in active(view)}
+        return {(name, role == Role.PROMOTED.value) for name, _node, role in active(view, planner)}
 
     left = services(after)
     gone = (name for name, is_promoted in services(before) - left if is_promoted or (name, True) not in left)
     return sorted(set(gone))
 
 
-def _way(view: ClusterView, going: list[Away], staying: list[Away], metadata_of: MetadataOf, *, is_firm: bool) -> Way:
-    trial = _constraints(view, going, view.now_ms + SPARE_MS, is_firm=is_firm)
-    planned = foresee(with_constraints(finished(view), trial), "")
+def _way(
+    view: ClusterView,
+    going: list[Away],
+    staying: list[Away],
+    metadata_of: MetadataOf,
+    planner: Planner,
+    *,
+    is_firm: bool,
+) -> Way:
+    situation = _observed(view, going)
+    trial = _constraints(situation, going, view.now_ms + SPARE_MS, is_firm=is_firm)
+    planned = foresee(with_constraints(finished(view), trial), "", planner=planner)
     pending = pending_operations(view.cib, view.nodes, view.now_ms, is_own=view.is_of_hashelld)
     delay_ms = max((one.timeout_ms for one in pending), default=0)  # The moves may have to wait for any of them.
     until_ms = view.now_ms + delay_ms + _longest_ms(planned.transition, metadata_of) + SPARE_MS
     return Way(
         going=tuple(going),
         staying=tuple(staying),
-        constraints=_constraints(view, going, until_ms, is_firm=is_firm),
+        constraints=_constraints(situation, going, until_ms, is_firm=is_firm),
         until_ms=until_ms,
         planned=explained(planned, going, view),
     )
 
 
-def _tried(view: ClusterView, going: list[Away], *, is_firm: bool) -> dict[Away, tuple[str, str]]:
+def _tried(view: ClusterView, going: list[Away], planner: Planner, *, is_firm: bool) -> dict[Away, tuple[str, str]]:
     """Those for which the failback would not end well, each with why not, and the command that helps."""
-    moved = at_rest(with_constraints(view, _constraints(view, going, view.now_ms + SPARE_MS, is_firm=is_firm)))
+    trial = _constraints(_observed(view, going), going, view.now_ms + SPARE_MS, is_firm=is_firm)
+    moved = at_rest(with_constraints(view, trial), planner)
     if stuck := not_home(moved, going):
         return {one: ("the cluster would not move it there", _why(one)) for one in stuck}
-    if lost := lost_services(at_rest(view), moved):
-        alone = (one for one in going if len(going) > 1 and _tried(view, [one], is_firm=is_firm))
+    if lost := lost_services(at_rest(view, planner), moved, planner):
+        alone = (one for one in going if len(going) > 1 and _tried(view, [one], planner, is_firm=is_firm))
         culprit = next(alone, going[-1])
         return {culprit: (f"{listed(lost)} would then run nowhere", f"resource why {lost[0]} {culprit.home}")}
-    released = at_rest(replace(_rerated(moved, going), cib=view.cib))
+    released = at_rest(replace(_rerated(moved, going), cib=view.cib), planner)
     why = "the cluster would move it away again at once"
     return {one: (why, _why(one)) for one in not_home(released, going)}
+
+
+def _observed(view: ClusterView, going: Sequence[Away]) -> Situation:
+    return observed_around(view, [one.resource for one in going])
 
 
 def _why(away: Away) -> str:
@@ -144,10 +159,9 @@ def with_constraints(view: ClusterView, constraints: tuple[Location, ...]) -> Cl
     return replace(view, cib=apply(view.cib, tuple(Put(one) for one in constraints)))
 
 
-def _constraints(view: ClusterView, going: list[Away], until_ms: int, *, is_firm: bool) -> tuple[Location, ...]:
+def _constraints(situation: Situation, going: list[Away], until_ms: int, *, is_firm: bool) -> tuple[Location, ...]:
     """A preference lets a resource return if it fails at home. A ban does not, so it is added only if needed."""
     end = DateTest(operation="lt", end=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(until_ms / 1000)))
-    situation = observed(view)
     found = []
     for one in going:
         allowed = tuple(_allowed_by_agent(situation, one)) if one.is_role else ()
@@ -177,7 +191,7 @@ def _location(away: Away, prefix: str, node: str, score: int, conditions: tuple[
 
 def _rerated(view: ClusterView, going: list[Away]) -> ClusterView:
     """The view after the agents have moved their bonus to the instances that are promoted now."""
-    situation = observed(view)
+    situation = _observed(view, [one for one in going if one.is_role])
     rated: dict[str, dict[str, str]] = {}
     for one in (one for one in going if one.is_role):
         left, home = (situation.nodes[situation.node_by_id[name]] for name in (one.node, one.home))
@@ -205,7 +219,7 @@ def _longest_ms(transition: Transition, metadata_of: MetadataOf) -> int:
 
 def explained(planned: Planned, going: list[Away], view: ClusterView) -> Planned:
     """The plan with the homes as reasons, instead of the scores of constraints that nobody has written."""
-    situation = observed(view)
+    situation = _observed(view, going)
     reasons = {
         (part.history_id, one.is_role): reason_of(one)
         for one in going

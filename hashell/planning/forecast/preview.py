@@ -23,7 +23,6 @@ from hashelld.forecast.foresee import active_of
 from hashelld.forecast.rounds import transitions_until_idle
 from hashelld.model.action import LEFT_RUNNING, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import Planner
@@ -31,9 +30,9 @@ from hashelld.takeover.unpromised import awaiting_confirmation, with_starts_held
 from hashelld.wire.client import StatusIs
 
 
-def foresee(view: ClusterView, diff: str, status: StatusIs | None = None) -> Planned:
+def foresee(view: ClusterView, diff: str, status: StatusIs | None = None, planner: Planner | None = None) -> Planned:
     """Everything that the cluster would do until it is idle, with the draft's difference."""
-    return briefly(view, lambda: planned(until_idle(view, status=status)[0], active(view), diff))
+    return briefly(view, lambda: planned(until_idle(view, (), planner, status)[0], active(view, planner), diff))
 
 
 def until_idle(
@@ -44,9 +43,9 @@ def until_idle(
     return joined(transitions), after
 
 
-def active(view: ClusterView) -> Placement:
-    """The resource, node and role of every active instance, sorted."""
-    return active_of(observed(view))
+def active(view: ClusterView, planner: Planner | None = None) -> Placement:
+    """The resource, node and role of every active instance, sorted. A planner that has made plans needs less work."""
+    return active_of((planner or Planner()).observed(view))
 
 
 def left_running(view: ClusterView, node: str) -> str:

@@ -19,12 +19,16 @@ from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 if TYPE_CHECKING:
     from hashell.planning.obstacles.search import Missed
+    from hashelld.policy.state.situation import Situation
 
 
-def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None = None) -> tuple[Missed, ...]:
+def missed_goals(
+    session: Session, goals: Sequence[Goal], found: Forecast | None = None, *, seen: Situation | None = None
+) -> tuple[Missed, ...]:
     """The goals that are not reached after a forecast, or else by the cluster as it is.
 
-    If that cannot be found out, a command that has waited fails; any other has promised nothing yet.
+    If that cannot be found out, a command that has waited fails; any other has promised nothing yet. `seen` has the
+    present histories of the goals' resources, if the caller has read them.
     """
     if not goals or not session.client.has_cluster or (found is not None and _are_plainly_stopped(goals, found)):
         return ()
@@ -32,7 +36,7 @@ def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None
 
     try:
         view = session.applied_view() if found is None else found.after
-        return briefly(view, lambda: _missed(session, goals, view, found))
+        return briefly(view, lambda: _missed(session, goals, view, found, seen))
     except (HashellError, Unplannable):
         if session.running.has_waited:
             raise  # To return would say that the goals are reached.
@@ -50,10 +54,12 @@ def _are_plainly_stopped(goals: Sequence[Goal], found: Forecast) -> bool:
     return names.isdisjoint(without_number(resource) for resource, _node, _role in found.placement)
 
 
-def _missed(session: Session, goals: Sequence[Goal], view: ClusterView, found: Forecast | None) -> tuple[Missed, ...]:
+def _missed(
+    session: Session, goals: Sequence[Goal], view: ClusterView, found: Forecast | None, seen: Situation | None
+) -> tuple[Missed, ...]:
     from hashell.planning.obstacles.state import State
 
-    situation = (
+    situation = seen or (
         session.planner.observed(view, _concerned(view, goals)) if found is None or session.has_planned else found.idle
     )
     state = State(situation, _blocked(session, view, found))

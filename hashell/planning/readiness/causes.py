@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator
+from functools import cached_property
 
+from hashell.planning.engine import whole_plan
 from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.recovery import Recovery
 from hashell.planning.stale_copies import StaleCopy
@@ -28,13 +30,18 @@ class Causes:
         self, recovery: Recovery, lost: Collection[NodeId], stale: Collection[StaleCopy], lacks: Lacks
     ) -> None:
         assert recovery.plan is not None
-        self._situation = recovery.plan.situation
+        self._planned = recovery.plan.situation
         self._blocked = {str(one.resource): one.reason for one in reversed(recovery.blocked)}
-        self._others = [node for node in self._situation.nodes if node.id not in lost]
+        self._others = [node for node in self._planned.nodes if node.id not in lost]
         self._lost = lost
         self._lacks = lacks
         self._failed = set(recovery.failed.values())
         self._stale = [one for one in stale if one.node not in lost]
+
+    @cached_property
+    def _situation(self) -> Situation:
+        """A service that cannot run may rest, and the plan then lacks it."""
+        return whole_plan(self._planned.view).situation if self._planned.resting else self._planned
 
     def of_stopped(self, service: str, part: str) -> tuple[str, str]:
         """Why a resource of a service runs nowhere, and what to do."""

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from hashell.planning.engine import whole_plan
+from hashell.planning.engine import next_plan, whole_plan
 from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.durations import Durations
 from hashelld.cib.view import ClusterView, NodeView
@@ -22,7 +22,7 @@ from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.score import PROMOTION_SCORE
 from hashelld.policy.active import observed
 from hashelld.policy.graph import Blocked, Transition
-from hashelld.policy.plan import Plan
+from hashelld.policy.plan import Plan, Planner
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.unasked import found_copies
 from hashelld.takeover.coverage import Cover, Means
@@ -38,7 +38,9 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
 
     view: ClusterView
     plan: Plan | None = None
-    """The last plan. It knows why resources cannot run."""
+    """The last plan. It may lack resources that rest."""
+    planner: Planner = msgspec.field(default_factory=Planner)
+    """It has made the plans, and so knows what rests."""
     blocked: tuple[Blocked, ...] = ()
     up_ms: dict[tuple[str, NodeId], Millis] = {}
     """When each instance was last started or promoted."""
@@ -75,7 +77,10 @@ def recover(
     failed_stops: set[NodeId] = set()
     limit = rounds or ROUNDS_MAX + _ROUNDS_PER_FAILURE * len(lacks.nodes if lacks else ())
     carry = partial(_carry_out, scored=scored, lacks=lacks)
-    for one in rounds_until_idle(view, unfenceable, make_plan=whole_plan, limit=limit, carry=carry):
+    planner = Planner()
+    for one in rounds_until_idle(
+        view, unfenceable, make_plan=partial(next_plan, planner=planner), limit=limit, carry=carry
+    ):
         plan, transition, view = one.plan, one.transition, one.after
         undone = _undone(transition, lacks)
         ends = durations.ends_ms(transition, began_ms, covers, undone)
@@ -96,6 +101,7 @@ def recover(
     return Recovery(
         view=view,
         plan=plan,
+        planner=planner,
         blocked=transition.blocked,
         up_ms=up_ms,
         fenced_ms=fenced_ms,

@@ -33,6 +33,10 @@ class Running(msgspec.Struct, frozen=True):
     down: tuple[str, ...] = ()
     """The services of which a part should run, and works nowhere."""
 
+    def moved(self, later: Situation) -> Running:
+        """The same, but the services run where they do in a later situation, which may lack resources that rest."""
+        return msgspec.structs.replace(self, services=_by_service(later, self.service_of))
+
     def without(self, nodes: Collection[NodeId], failed: Collection[tuple[str, NodeId]] = ()) -> Running:
         """The same, but nothing runs on these nodes, nor do the `failed` instances."""
         left = {
@@ -69,17 +73,21 @@ def running_of(situation: Situation) -> Running:
         elif not item.is_device and not item.is_removed:
             parts[item.history_id] = item.top.id if item.top.kind is Kind.BUNDLE else item.base_id
             service_of[item.history_id] = item.top.id
-    services: dict[str, list[Active]] = {name: [] for name in service_of.values()}
-    for one in active_in(situation):
-        if one.resource in service_of:
-            services[service_of[one.resource]].append(one)
-    found = {name: tuple(active) for name, active in services.items() if active}
+    found = _by_service(situation, service_of)
     unmanaged = frozenset(item.top.id for item in situation.primitives() if not item.is_managed)
     counted = [item for item in situation.primitives() if item.history_id in parts]
     working = {parts[item.history_id] for item in counted if item.active and not item.is_failed}
     wanted = (item for item in counted if item.target is not Stage.STOPPED)
     down = (item.top.id for item in wanted if parts[item.history_id] not in working)
     return Running(found, frozenset(devices), parts, service_of, unmanaged, tuple(dict.fromkeys(down)))
+
+
+def _by_service(situation: Situation, service_of: Mapping[str, str]) -> dict[str, tuple[Active, ...]]:
+    services: dict[str, list[Active]] = {name: [] for name in service_of.values()}
+    for one in active_in(situation):
+        if one.resource in service_of:
+            services[service_of[one.resource]].append(one)
+    return {name: tuple(active) for name, active in services.items() if active}
 
 
 def fates(before: Running, after: Running, up_ms: Mapping[tuple[str, NodeId], Millis]) -> Iterator[Fate]:

@@ -244,10 +244,10 @@ class Cluster:
             recover, view, self.durations, all_covers, began_ms=began_ms, scored=self._scored, lacks=self.lacks
         )
         recovery = planned(rounds=1) if self._is_quick else planned()
-        after = running_in(recovery.view).without(lost, recovery.broken)
+        after = self._running_after(recovery, lost)
         if self._is_quick and (recovery.failed or any(fate.kind.is_down for fate in fates(self.running, after, {}))):
             recovery = planned()
-            after = running_in(recovery.view).without(lost, recovery.broken)
+            after = self._running_after(recovery, lost)
         found = self._with_fenced(self._outcome(recovery, lost, obstacle, after), recovery, lost)
         fenced_ms = max(recovery.fenced_ms, began_ms)
         end_ms = max((fate.after_ms or 0 for fate in found.fates), default=0)
@@ -257,6 +257,9 @@ class Cluster:
             Wait("starts", end_ms - fenced_ms),
         )
         return replace(found, waits=tuple(wait for wait in waits if wait.ms > 0))
+
+    def _running_after(self, recovery: Recovery, lost: tuple[NodeId, ...]) -> Running:
+        return self.running.moved(recovery.planner.observed(recovery.view)).without(lost, recovery.broken)
 
     def _with_fenced(self, found: Takeover, recovery: Recovery, lost: tuple[NodeId, ...]) -> Takeover:
         """A node is fenced for a stop that fails, or with on-fail=fence for a start. That may cost the quorum."""
@@ -370,18 +373,22 @@ class Cluster:
             )
             return replace(found, waits=(*waits, *found.waits), obstacle=None if is_ignored else obstacle)
         view, policy = self.view, properties(self.view.cib).no_quorum
+        if policy in (NoQuorum.FREEZE, NoQuorum.IGNORE):
+            return self._outcome(Recovery(view=view), lost, obstacle, self.running.without(lost))
+        stopping = [node for node in view.nodes if node.online and node.node in side]
+        if policy is not NoQuorum.DEMOTE and not self.running.unmanaged:  # Then no plan would leave anything running.
+            after = self.running.without({*lost, *(node.node for node in stopping)})
+            return self._outcome(Recovery(view=view), lost, obstacle, after)
         down = demote_everything if policy is NoQuorum.DEMOTE else stop_everything
-        if policy not in (NoQuorum.FREEZE, NoQuorum.IGNORE):
-            for node in self.view.nodes:
-                if node.online and node.node in side:
-                    view = carry_out(view, down(view.cib, node.status, node.node))
+        for node in stopping:
+            view = carry_out(view, down(view.cib, node.status, node.node))
         return self._outcome(Recovery(view=view), lost, obstacle)
 
     def _outcome(
         self, recovery: Recovery, lost: tuple[NodeId, ...], obstacle: Obstacle | None, after: Running | None = None
     ) -> Takeover:
         """The fates of the services. Those that stay down get their own reason, unless there is one for all."""
-        after = after or running_in(recovery.view).without(lost)
+        after = after or self._running_after(recovery, lost)
         causes = Causes(recovery, lost, self.stale, self.lacks) if obstacle is None else None
         blocked = (
             {} if self.status.is_restricted else blocked_writes(recovery.view) | blocked_by_loss(self._present, lost)

@@ -8,11 +8,14 @@ from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import settling
 from hashell.views.checks.readiness import NAMES_MAX, some
-from hashelld.cib.references import names_in
+from hashelld.cib.references import names_in, referred_ids
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
+from hashelld.policy.active import observed
+from hashelld.policy.resting.coupling import is_coupled
+from hashelld.policy.resting.unlinked import unlinked, without
 from hashelld.policy.state.situation import Situation
 from hashelld.takeover.unpromised import awaiting_confirmation
 from hashelld.wire.client import StatusIs
@@ -49,6 +52,19 @@ def worse(before: ClusterView, idle: Situation, status: StatusIs, has_time: Call
     known = {fate.service for node in old.nodes if node in exposed or node in ran_on for fate in _down(old, node)}
     known |= {*settling(after), *old.running.down, *old.running.unpromoted(before.cib), *_stopping(new)}
     return tuple(_sentences({node: [f for f in found if f.service not in known] for node, found in exposed.items()}))
+
+
+def concerned_part(before: ClusterView, after: ClusterView, status: StatusIs) -> tuple[ClusterView, Situation] | None:
+    """What `worse` needs, without the resources that the change cannot expose. None if it may expose any.
+
+    A resource for which a node lacks something stays, because it may get that node fenced.
+    """
+    lacking = (name for check in status.checks.values() for lack in check.lacks for name in lack.resources)
+    others = unlinked(after, lacking, before)
+    if not others or referred_ids(before.cib) or referred_ids(after.cib):
+        return None
+    idle = observed(without(after, others))
+    return None if is_coupled(idle) else (without(before, others), idle)
 
 
 def _stopping(cluster: Cluster) -> Iterator[str]:

@@ -95,7 +95,7 @@ def _read_history(notes: Observation, name: str, node: Node) -> None:
     item = item_of(notes, name, node, is_idle=is_idle)
     if item is not None and item.obstacle and is_void(item, node, results):
         item.void_on += (node.index,)
-    elif item is not None and not is_cut and is_suspected(notes.situation, item, node, results):
+    elif item is not None and not (is_cut or is_idle) and is_suspected(notes.situation, item, node, results):
         notes.suspected.append((item, node, results))
     elif item is not None and not (is_cut and _is_harmless(node, item)):
         _read_item(notes, item, node, results, is_idle=is_idle)

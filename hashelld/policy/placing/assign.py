@@ -43,8 +43,8 @@ def place(situation: Situation, colocations: Colocations, placer: Placer | None 
             placer.assign(item, item.migrating_to)
     for turn in _with_resting(situation, items):
         if isinstance(turn, Turn):
-            for node, load in zip(situation.nodes, turn.loads, strict=True):
-                node.load += load
+            for at, load in enumerate(turn.loads):
+                situation.nodes[at].load += load
         else:
             before = [node.load for node in situation.nodes]
             placer.assign(turn)

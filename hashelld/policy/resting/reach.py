@@ -12,6 +12,7 @@ from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import without_number
+from hashelld.policy.resting.coupling import dated_locations
 from hashelld.policy.state.links import Links, is_local
 from hashelld.policy.state.resting import Resting
 
@@ -70,8 +71,10 @@ def _bare(node: NodeView) -> NodeView:
 
 
 def _singled_out(view: ClusterView) -> Iterator[str]:
-    """The resources of which a view says more than their configuration and their results."""
+    """The resources of which a view says more than their configuration and their results, such as the time."""
     yield from unsupported(view.cib)
+    for location in view.cib.derived(dated_locations):
+        yield from view.cib.derived(Links).concerned_by(location)
     yield from (name for name, _task in view.notifying)
     yield from (name for name, _node in view.restarting)
     yield from (one.resource for one in view.expected)

@@ -5,6 +5,7 @@
 | A plan leaves out what rests. | the DC, previews |
 | A plan is used again while only the time changes. | the DC |
 | Only the histories of some resources are read. | the shell, after a change |
+| What has no bearing on a resource is neither read nor placed. | `resource why`, warnings |
 | The search for what is away leaves out what is surely at home. | `status` |
 """
 
@@ -23,9 +24,12 @@ from hashell.planning.failback.failovers import Past
 from hashell.planning.prospects import located
 from hashell.planning.whatif import moment
 from hashelld.cib.view import ClusterView
-from hashelld.policy.active import active_in, whereabouts
+from hashelld.policy.active import active_in, observed, whereabouts
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import Made, Planner, holds_for, make_plan
+from hashelld.policy.history.report import instances_of
+from hashelld.policy.plan import Made, Plan, Planner, holds_for, make_plan, plan
+from hashelld.policy.resting.unlinked import observed_around, unlinked
+from hashelld.policy.state.links import Links
 from tests.policy.resting.walks import Walk
 
 
@@ -59,6 +63,8 @@ class Comparison:
         for view in self.walk.views(STEPS, self._plan):
             if self._random.random() < 0.25:
                 self._compare_homes(view)
+            if self._random.random() < 0.1:
+                self._compare_parts(view)
 
     def _plan(self, view: ClusterView) -> Transition:
         made, whole = make_plan(view, self._last), make_plan(view)
@@ -70,8 +76,8 @@ class Comparison:
                 self._counts.reused += 1
                 _assert_holds(earlier, whole)
             if self._random.random() < 0.25:
-                observed = Planner((planned, earlier.rest)).observed(view)
-                assert active_in(observed) == whereabouts(view), "other resources are active"
+                seen = Planner((planned, earlier.rest)).observed(view)
+                assert active_in(seen) == whereabouts(view), "other resources are active"
             self._count(left_out(earlier, made))
         if self._random.random() < 0.15:
             self._compare_later(view, made)
@@ -92,6 +98,18 @@ class Comparison:
         if at_home:
             self._counts.at_home += 1
             assert away_from_home(view, Past(), at_home) == away, "other resources are away"
+
+    def _compare_parts(self, view: ClusterView) -> None:
+        name = self._random.choice(view.cib.resources).id
+        seen, whole = (instances_of(one) for one in (observed_around(view, [name]), observed(view)))
+        assert [one for one in seen if one.resource == name] == [one for one in whole if one.resource == name]
+        others, linked = unlinked(view, [name]), view.cib.derived(Links).reached([name])
+        made = Plan(view, resting=others)
+        if made.rest() and not any(item.heeds_load for item in made.situation.items if item.base_id in linked):
+            places = (
+                [one for one in each.placement if one.resource in linked] for each in (made.transition, plan(view))
+            )
+            assert next(places) == next(places), f"{name} is placed differently"
 
     def _count(self, names: set[str]) -> None:
         parts = self.walk.configuration.parts

@@ -56,11 +56,15 @@ def test_what_balances_the_load_is_planned_each_time_and_counts_those_that_are_l
     assert "other_start_0@n1" in [action.label for action in plan(view).actions]
 
 
+def test_a_date_in_a_location_reaches_only_the_resources_that_it_names() -> None:
+    assert planned_after(*stopped("location dated g5 rule 5: date gt 2000-01-01")) == {"g0", "g5"}
+
+
 @pytest.mark.parametrize(
     "more",
     [
         "property placement-strategy=balanced",
-        "location dated g5 rule 5: date gt 2000-01-01",
+        "location dated /g5/ rule 5: date gt 2000-01-01",
         "primitive inside ocf:hashell:Dummy meta container=a5",
     ],
 )
