@@ -74,10 +74,9 @@ class Attributes:
     def has_dates_or_references(self, apart_from: Iterable[Rule]) -> bool:
         """Has a value that was read so far depended on a part of another object, or on the time through other rules?"""
         excused = set(map(id, apart_from))
-        rules = self._judged.items()
-        return self._sets.has_followed or any(
-            _has_reference(r) or (has_date(r) and at not in excused) for at, r in rules
-        )
+        if self._sets.has_followed or any(map(_has_reference, self.judged)):
+            return True
+        return any(has_date(rule) for rule in self.judged if id(rule) not in excused)
 
     def holds(self, rule: Rule, facts: Facts) -> bool:
         """Is a rule of this configuration true? Its dates are taken into account in `wake_ms`."""

@@ -24,8 +24,8 @@ from hashelld.policy.state.situation import Situation
 def unlinked(view: ClusterView, wanted: Iterable[str], earlier: ClusterView | None = None) -> dict[str, Resting]:
     """The resources that have no bearing on the `wanted` ones, unless the situation without them `is_coupled`.
 
-    What has changed since the `earlier` view is wanted, too.
-    Nothing is known of the others: a plan lacks their actions and their places, and its nodes lack their load.
+    What has changed since the `earlier` view is wanted, too. Nothing is known of the others: a plan lacks their actions
+    and their places, and its nodes lack their load.
     """
     cib = view.cib
     if view.is_of_pacemaker or has_coupling_meta(cib):

@@ -140,7 +140,7 @@ FEATURES = tuple({**METAS, **SECTIONS, **MONITORS, **AGENTS, **SHAPES, **LOCATIO
 COUPLING = frozenset(
     name
     for name in FEATURES
-    if (name.startswith(("strategy ", "date in ")) and name != "date in a location")
+    if name.startswith(("strategy ", "date in "))
     or name in {"reference", "container", "unfencing", "fencing-device", "require-all=false"}
 )
 """The features with which, as a rule, everything is planned."""
