@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashell.outcomes.explanation import Contribution, Explanation, NodeScore, PartExplained
+from hashell.planning.unlinked import unlinked
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
@@ -19,7 +20,6 @@ from hashelld.policy.reasons.actions import Reasons
 from hashelld.policy.reasons.blocked import ON_HOLD
 from hashelld.policy.reasons.cannot_run import is_closed
 from hashelld.policy.reasons.promotion import promotion_text, why_none_promoted, why_unpromoted
-from hashelld.policy.resting.unlinked import unlinked
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node

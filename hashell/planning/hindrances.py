@@ -10,13 +10,13 @@ from hashell.language.format_sets import Ids, format_rule
 from hashell.outcomes import RuleTested, Why
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import obstacles_of
+from hashell.planning.unlinked import observed_around
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.resources import is_promotable
 from hashelld.model.constraint import Location
 from hashelld.model.rule import attributes_in
 from hashelld.policy.placing.location_scores import role_source_of, source_of
-from hashelld.policy.resting.unlinked import observed_around
 from hashelld.policy.state.situation import Situation
 
 

@@ -316,7 +316,7 @@ def _states(
         situation = observed(view)
         return instances_of(situation), blocks_in(situation)
     from hashell.planning.certainty import certain_instances
-    from hashelld.policy.resting.unlinked import observed_around
+    from hashell.planning.unlinked import observed_around
 
     if among is None:
         situation = observed(view)

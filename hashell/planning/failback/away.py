@@ -239,7 +239,9 @@ def all_primaries(top: Item) -> list[Item]:
 
 def _of_copies(situation: Situation, top: Item, node: Node, *, is_role: bool) -> Obstacle | None:
     needed = {one.id for one in (*([top] if is_role else ()), *all_primaries(top)) if one.is_promotable}
-    for copy in stale_copies(situation.cib, situation.view.nodes) if needed else ():
+    if not needed:
+        return None
+    for copy in stale_copies(situation.cib, situation.view.nodes):
         if copy.agent and copy.node == node.id and copy.clone in needed:
             return copy.text, copy.command
     return None

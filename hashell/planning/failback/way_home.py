@@ -19,6 +19,7 @@ from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import has_bonus, promotion_score, seats
 from hashell.planning.forecast.consequences import finished
 from hashell.planning.forecast.preview import active, foresee, until_idle
+from hashell.planning.unlinked import observed_around
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.view import ClusterView
 from hashelld.model.agents.metadata import ADVISED, advised_timeouts
@@ -31,7 +32,6 @@ from hashelld.model.wording import listed
 from hashelld.policy.graph import Transition
 from hashelld.policy.pending import pending_operations
 from hashelld.policy.plan import Planner
-from hashelld.policy.resting.unlinked import observed_around
 from hashelld.policy.state.situation import Situation
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import settling
+from hashell.planning.unlinked import unlinked, without
 from hashell.views.checks.readiness import NAMES_MAX, some
 from hashelld.cib.references import names_in, referred_ids
 from hashelld.cib.resources import members_of
@@ -15,7 +16,6 @@ from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.policy.active import observed
 from hashelld.policy.resting.coupling import is_coupled
-from hashelld.policy.resting.unlinked import unlinked, without
 from hashelld.policy.state.situation import Situation
 from hashelld.takeover.unpromised import awaiting_confirmation
 from hashelld.wire.client import StatusIs

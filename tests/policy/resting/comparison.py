@@ -22,13 +22,13 @@ from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past
 from hashell.planning.prospects import located
+from hashell.planning.unlinked import observed_around, unlinked
 from hashell.planning.whatif import moment
 from hashelld.cib.view import ClusterView
 from hashelld.policy.active import active_in, observed, whereabouts
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import instances_of
 from hashelld.policy.plan import Made, Plan, Planner, holds_for, make_plan, plan
-from hashelld.policy.resting.unlinked import observed_around, unlinked
 from hashelld.policy.state.links import Links
 from tests.policy.resting.walks import Walk
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from hashell.planning.explain import explain
+from hashell.planning.unlinked import unlinked, without
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ResourceId
 from hashelld.policy.active import whereabouts
-from hashelld.policy.resting.unlinked import unlinked, without
 from tests.build import cluster
 
 
