@@ -20,6 +20,8 @@ sizes and the number of runs.
 - `python -m tests.bench.commands`: The processor time that `status`, `check`, `resource stop` and `resource start` cost
   the shell and the daemons. `--against COMMIT` adds another commit, and `--mixed` fencing and a clone. The shell may
   take 1.3 times as much as in 0.2.0.
+- `python -m tests.bench.walk`: The processor time of every command, Tab, the web pages and `hashell.connect()`,
+  with 10 and 1000 resources of mixed kinds; the slowest come first. `--against COMMIT` adds another commit.
 - `python -m tests.bench.fencing`: With fencing, the time from the loss of a node until its service runs elsewhere.
   Needs root.
 - `python -m tests.bench.sick`: Copies, fencings and outage when a node is sick but alive, beside Pacemaker.

@@ -68,20 +68,21 @@ def ms_of_shells() -> float:
     return (used.ru_utime + used.ru_stime) * 1000
 
 
+def ms_of_daemons(cluster: OnLoopback) -> float:
+    return sum(cpu_seconds(pid) for node in cluster.alive for pid in cluster.daemons(node)) * 1000
+
+
 def ms_when_quiet(cluster: OnLoopback) -> float:
     """What the daemons have used, once they have no children and hardly work. To ask them would add to it."""
     pids = [pid for node in cluster.alive for pid in cluster.daemons(node)]
 
-    def used_ms() -> float:
-        return sum(map(cpu_seconds, pids)) * 1000
-
     def is_quiet() -> bool:
-        before_ms = used_ms()
+        before_ms = ms_of_daemons(cluster)
         let_pass(LOOK_S)
-        return used_ms() - before_ms < QUIET_MS and all(family_of(pid) == [pid] for pid in pids)
+        return ms_of_daemons(cluster) - before_ms < QUIET_MS and all(family_of(pid) == [pid] for pid in pids)
 
     wait_until(is_quiet, LIMIT_S, "the daemons are quiet")
-    return used_ms()
+    return ms_of_daemons(cluster)
 
 
 def figures_of(size: Size, trees: Mapping[str, Path], statements: str, runs: int) -> Figures:

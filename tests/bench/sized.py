@@ -169,6 +169,9 @@ class OnLoopback(Sized):
     def elections(self) -> int:
         return self.count("dc.elected")
 
+    def socket_of(self, node: str) -> Path:
+        return self._cluster[node].socket
+
     def count(self, event: str) -> int:
         """How often the logs have this event."""
         return self._logs().split().count(f"event={event}")

@@ -136,6 +136,7 @@ class Browser:
         self.streams = [] if streams is None else streams
         self.cookie = ""
         self.token = ""
+        self.limit_s = LIMIT_S
 
     @property
     def origin(self) -> str:
@@ -188,17 +189,19 @@ class Browser:
     def _open(
         self, method: str, path: str, body: str | bytes | None, headers: Mapping[str, str] | None
     ) -> tuple[HTTPConnection, HTTPResponse]:
-        connection = HTTPConnection("127.0.0.1", self.port, timeout=LIMIT_S)
+        connection = HTTPConnection("127.0.0.1", self.port, timeout=self.limit_s)
         cookie = {"Cookie": self.cookie} if self.cookie else {}
         connection.request(method, path, body, {**cookie, **(headers or {})})
         return connection, connection.getresponse()
 
 
 @contextmanager
-def hashell_web(*options: str) -> Iterator[tuple[subprocess.Popen[str], Browser]]:
+def hashell_web(
+    *options: str, variables: Mapping[str, str] | None = None
+) -> Iterator[tuple[subprocess.Popen[str], Browser]]:
     """`hashell OPTIONS… web`, and a browser that has opened its link."""
     command = [sys.executable, "-m", "hashell", *options, "--json", "web", "--listen", "127.0.0.1:0"]
-    with subprocess.Popen(command, cwd=ROOT, env=environment(), stdout=subprocess.PIPE, text=True) as web:
+    with subprocess.Popen(command, cwd=ROOT, env=variables or environment(), stdout=subprocess.PIPE, text=True) as web:
         try:
             assert web.stdout is not None
             link = urlsplit(json.loads(web.stdout.readline())["link"])
