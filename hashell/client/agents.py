@@ -183,27 +183,32 @@ class InstalledAgents:
             return is_listed(agent.type, self.types(agent.standard))
         return self._is_here(agent)
 
-    def offered(self) -> Iterator[tuple[str, str]]:
-        """The full names of the agents to choose from, each with its title if that is known without running it."""
-        for agent in self.agents():
-            if not self._is_part_of_system(agent):
-                if self._metadata.get(agent) is not None or not self._titles.get(agent):
-                    self._titles[agent] = self._title(agent)
-                yield str(agent), self._titles[agent]
+    def offered(self) -> Iterator[str]:
+        """The full names of the agents to choose from."""
+        return (str(agent) for agent in self.agents() if not self._is_part_of_system(agent))
+
+    def title(self, name: str) -> str:
+        """What an agent is for, if that is known without running it."""
+        agent = self.resolve(name)
+        if agent is None:
+            return ""
+        if self._metadata.get(agent) is not None or not self._titles.get(agent):
+            self._titles[agent] = self._title(agent)
+        return self._titles[agent]
 
     def _is_part_of_system(self, agent: Agent) -> bool:
         """Is it a mount, target or the like that only a package provides? It is accepted, but nobody looks for it."""
         if agent.standard not in ("systemd", "service") or not agent.type.endswith(_SYSTEM_TYPES):
             return False
         own = (folder for folder in self._places.unit_folders if folder.parts[-3:-2] != ("lib",))
-        return not any((folder / agent.type).exists() for folder in own)
+        return not any(os.path.exists(f"{folder}/{agent.type}") for folder in own)
 
     def _title(self, agent: Agent) -> str:
         path = self.file_of(agent)
         known = self._metadata.get(agent)
         if known is None and agent.standard in ("systemd", "service"):
-            files = (folder / unit_name(agent.type) for folder in self._places.unit_folders)
-            return title_in(next((one for one in files if one.exists()), self._places.init_scripts / agent.type))
+            files = (f"{folder}/{unit_name(agent.type)}" for folder in self._places.unit_folders)
+            return title_in(Path(next(filter(os.path.exists, files), f"{self._places.init_scripts}/{agent.type}")))
         written = title_in(path) if known is None and path is not None else ""
         if not written and known is None and path is not None:
             known = _load(self._cache_file(path))

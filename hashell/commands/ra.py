@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import Annotated
 
+from msgspec.structs import replace
+
 from hashell.configuration.agents import agents_of, described, validate
 from hashell.editing.checks.agents import is_needed
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.completion.values import SET_BY_CLUSTER
-from hashell.grammar.kinds import AgentName, Kind, agent_candidates, choice
+from hashell.grammar.kinds import AgentName, Kind, candidates_of_class, choice
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -37,13 +39,12 @@ _HELP = {
 def _providers(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     if before[-1:] != ("ocf",):
         return [Hint("", "only the class ocf has providers")]
-    counts = Counter(name.split(":")[1] for name, _title in scope.agents.offered() if name.startswith("ocf:"))
+    counts = Counter(name.split(":")[1] for name in scope.agents.offered() if name.startswith("ocf:"))
     return [Candidate(name, counted(count, "agent")) for name, count in counts.most_common()]
 
 
 def _types(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
-    found = (one for one in agent_candidates(scope) if one.text.startswith("ocf:"))
-    return [Candidate(one.text.rpartition(":")[2], one.description) for one in found]
+    return [replace(one, text=one.text.rpartition(":")[2]) for one in candidates_of_class(scope, "ocf")]
 
 
 AgentClass = Annotated[str, choice(*(f"{name}:{what}" for name, what in _HELP.items()))]
@@ -70,7 +71,7 @@ def ra_classes(session: Session) -> Outcome:
 def ra_list(session: Session, class_: AgentClass, provider: Provider | None = None) -> Outcome:
     """List the agents of a class, or of a class and provider."""
     agents = agents_of(session, class_)
-    wanted = {agent: title for agent, title in agents.items() if provider in (None, agent.provider)}
+    wanted = [agent for agent in agents if provider in (None, agent.provider)]
     chosen = sorted((str(agent), title) for agent, title in described(session, wanted).items())
     if not chosen:
         hint = suggest(provider or "", {agent.provider for agent in agents})
@@ -102,8 +103,8 @@ def ra_info(
     found = session.agents.resolve(agent)
     metadata = None if found is None else session.agents.metadata(found)
     if metadata is None and found is not None and found.standard in ("lsb", "systemd", "service"):
-        title = agents_of(session, found.standard).get(found)
-        metadata = None if title is None else Metadata(agent=found.type, shortdesc=title)
+        is_offered = found in agents_of(session, found.standard)
+        metadata = Metadata(agent=found.type, shortdesc=session.agents.title(str(found))) if is_offered else None
     if found is None or metadata is None:
         if found is not None and found.standard in ("ocf", "stonith") and found in agents_of(session, found.standard):
             how = how_to_ask(found.standard, found.type)

@@ -22,7 +22,7 @@ from hashell.configuration.objects import carry_out
 from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Incomplete, Usage
 from hashell.grammar.completion.values import by_name
-from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
+from hashell.grammar.kinds import Kind, Wait, candidates_of_class, resource_candidates
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -56,8 +56,7 @@ def offered_values(scope: Scope, wanted: Wanted) -> Iterator[Candidate]:
     if wanted.default and "{" not in wanted.default:
         yield Candidate(wanted.default, "default")
     if wanted.name == "unit":
-        units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
-        yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
+        yield from candidates_of_class(scope, "systemd")
     if wanted.name in ("first", "second", "resource"):
         yield from resource_candidates(scope)
     yield from by_name(scope, wanted.name, wanted.default or "")

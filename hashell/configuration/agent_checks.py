@@ -43,7 +43,7 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
         return session.agents.metadata(agent) or _pretended(session, agent) or _without_metadata(agent, types_of)
 
     def installed() -> Iterator[str]:
-        yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
+        yield from (name for name in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
     software = session.client.software
     found = verify_agents(cib, metadata_of, installed(), concerned | clones, is_own=software == HASHELLD)

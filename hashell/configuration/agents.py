@@ -20,15 +20,15 @@ from hashelld.model.resource import Agent, Primitive
 ASKED_AT_ONCE: Final = 8
 
 
-def agents_of(session: Session, standard: str) -> dict[Agent, str]:
-    """The agents of a class, with their titles."""
-    return {agent_of(n): title for n, title in session.agents.offered() if n.partition(":")[0] == standard}
+def agents_of(session: Session, standard: str) -> list[Agent]:
+    """The agents of a class."""
+    return [agent_of(name) for name in session.agents.offered() if name.partition(":")[0] == standard]
 
 
-def described(session: Session, agents: dict[Agent, str]) -> dict[Agent, str]:
+def described(session: Session, agents: list[Agent]) -> dict[Agent, str]:
     """The agents with their titles. Those that have none yet are asked, several at a time; the answers are cached."""
-    asked = [one for one, title in agents.items() if not title and one.standard in ("ocf", "stonith")]
-    titles = dict(agents)
+    titles = {one: session.agents.title(str(one)) for one in agents}
+    asked = [one for one, title in titles.items() if not title and one.standard in ("ocf", "stonith")]
     pool = ThreadPoolExecutor(ASKED_AT_ONCE)
     try:
         with session.progress.waiting("reading the descriptions of the agents"):

@@ -12,9 +12,10 @@ from fnmatch import fnmatchcase
 from typing import Annotated, Final
 
 import msgspec
+from msgspec.structs import replace
 
 from hashell.grammar import machine
-from hashell.grammar.offers import Files, Hint, OfNode, OfResource, Stem
+from hashell.grammar.offers import Files, Hint, OfAgent, OfNode, OfResource, Stem
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.document import Cib, Properties
@@ -254,18 +255,28 @@ COMMON_AGENTS: Final = (
 
 
 def agent_candidates(scope: Scope, _before: tuple[str, ...] = ()) -> list[Candidate]:
-    """The installed agents by their full names, with what they are for. The common ones come first."""
+    """The installed agents by their full names. The common ones come first."""
     ranks = {name: at for at, name in enumerate((*COMMON_AGENTS, *CLASSES))}
-    found = [
-        Candidate(name, title or CLASSES.get(name.partition(":")[0], "")) for name, title in scope.agents.offered()
-    ]
+    found = [OfAgent(name, CLASSES.get(name.partition(":")[0], ""), full_name=name) for name in scope.agents.offered()]
     return sorted(found, key=lambda one: ranks.get(one.text, ranks.get(one.text.partition(":")[0], len(ranks))))
 
 
 def fence_agent_candidates(scope: Scope, _before: tuple[str, ...] = ()) -> list[Candidate]:
     """The installed fencing agents, without their class."""
-    found = (one for one in agent_candidates(scope) if one.text.startswith("stonith:"))
-    return [Candidate(one.text.removeprefix("stonith:"), one.description) for one in found]
+    return candidates_of_class(scope, "stonith")
+
+
+def candidates_of_class(scope: Scope, standard: str) -> list[Candidate]:
+    """The installed agents of a class, without that class."""
+    found = (one for one in agent_candidates(scope) if one.text.startswith(f"{standard}:"))
+    return [replace(one, text=one.text.partition(":")[2]) for one in found]
+
+
+def with_title(candidate: Candidate, scope: Scope) -> Candidate:
+    """The candidate as a menu shows it: an agent is described by its title, if it has one."""
+    if not isinstance(candidate, OfAgent):
+        return candidate
+    return Candidate(candidate.text, scope.agents.title(candidate.full_name) or candidate.description)
 
 
 def _score(text: str) -> int:

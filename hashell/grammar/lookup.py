@@ -164,7 +164,7 @@ def _searched(words: list[str], scope: Scope, width: int) -> Parts:
     query = " ".join(words)
     found: dict[str, str] = {}
     recipes = _command("script show").positionals[0].kind.candidates(scope, ())
-    for entry in search(query, recipes, scope.agents.offered()):
+    for entry in search(query, recipes, scope.agents):
         found.setdefault(entry.line, entry.summary)
     if not found:
         known = (*(one.name for one in TOPICS), *_LEVELS, *(name for level in LEVELS for name in summaries(level)))

@@ -45,6 +45,12 @@ class OfResource(Candidate, frozen=True):
     """The id of a resource. The menu shows its state before the description."""
 
 
+class OfAgent(Candidate, frozen=True, kw_only=True):
+    """The name of an agent, or its last part. The menu shows the agent's title instead of the description."""
+
+    full_name: str
+
+
 FILES: Final = Files("")
 ABSOLUTE_FILES: Final = Files("/")
 """For paths that a node reads later, in another working directory."""

@@ -18,8 +18,11 @@ if TYPE_CHECKING:
 class AgentSource(Protocol):
     """The installed agents; implemented by `hashell.client.agents.InstalledAgents`. Its methods never raise."""
 
-    def offered(self) -> Iterable[tuple[str, str]]:
-        """The full names (`ocf:heartbeat:IPaddr2`), each with a title, which may be empty."""
+    def offered(self) -> Iterable[str]:
+        """The full names, such as `ocf:heartbeat:IPaddr2`."""
+
+    def title(self, name: str) -> str:
+        """What an agent is for; it may be empty. This reads the agent's file, so ask only for titles that are shown."""
 
     def resolve(self, text: str) -> Agent | None:
         """The agent for a full or short name; None if it is not installed."""

@@ -11,6 +11,7 @@ import msgspec
 from hashell.distributions import own_os_release
 from hashell.grammar.daily import WAYS, daily_words, usual_for
 from hashell.grammar.registry import LEVELS, all_commands
+from hashell.grammar.scope import AgentSource
 from hashell.grammar.topics import TOPICS, stem
 from hashell.outcomes import Candidate
 from hashelld.model.option import Option
@@ -46,7 +47,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """Puts topics and daily commands first, and options last: their long names have many words."""
 
 
-def search(query: str, recipes: Iterable[Candidate], agents: Iterable[tuple[str, str]]) -> list[Entry]:
+def search(query: str, recipes: Iterable[Candidate], agents: AgentSource) -> list[Entry]:
     """The entries that have all words of the query, the best first."""
     words = [*{_term(word) for word in _words(query) if word not in _FILLERS}]
     scored = [(_score(entry, words), entry) for entry in (*_entries(recipes), *_agents_named(query, agents))]
@@ -94,11 +95,12 @@ def _entries(recipes: Iterable[Candidate]) -> Iterator[Entry]:
         )
 
 
-def _agents_named(query: str, agents: Iterable[tuple[str, str]]) -> Iterator[Entry]:
+def _agents_named(query: str, agents: AgentSource) -> Iterator[Entry]:
     """Only its whole name finds an agent: hundreds of titles would hide the commands."""
-    for name, title in agents:
+    for name in agents.offered():
         if name.lower().rpartition(":")[2] == query.rpartition(":")[2]:
-            yield Entry(line=f"ra info {name}", names=name, summary=title or "Show this agent's parameters.")
+            summary = agents.title(name) or "Show this agent's parameters."
+            yield Entry(line=f"ra info {name}", names=name, summary=summary)
 
 
 def _score(entry: Entry, words: Sequence[str]) -> int:

@@ -6,6 +6,7 @@ import pickle
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from hashlib import sha256
+from typing import ClassVar
 
 from msgspec.structs import replace
 
@@ -282,13 +283,16 @@ class TestAgents:
 
     __test__ = False
 
-    def offered(self) -> Iterable[tuple[str, str]]:
-        return (("ocf:test:Dummy", "Does nothing"), ("ocf:test:Web", "A web server"), ("systemd:nginx", ""))
+    titles: ClassVar = {"ocf:test:Dummy": "Does nothing", "ocf:test:Web": "A web server", "systemd:nginx": ""}
+
+    def offered(self) -> Iterable[str]:
+        return tuple(self.titles)
+
+    def title(self, name: str) -> str:
+        return self.titles[name]
 
     def resolve(self, text: str) -> Agent | None:
-        found = next(
-            (name for name, _title in self.offered() if name.rpartition(":")[2] == text.rpartition(":")[2]), ""
-        )
+        found = next((name for name in self.offered() if name.rpartition(":")[2] == text.rpartition(":")[2]), "")
         standard, _, rest = found.partition(":")
         provider, _, type_ = rest.rpartition(":")
         return Agent(standard, provider, type_) if found else None

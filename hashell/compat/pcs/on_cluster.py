@@ -49,7 +49,7 @@ def standards(_job: Job) -> Reply:
 
 def providers(job: Job) -> Reply:
     """`resource providers`."""
-    found = {name.split(":")[1] for name, _ in job.agents.offered() if name.startswith("ocf:")}
+    found = {name.split(":")[1] for name in job.agents.offered() if name.startswith("ocf:")}
     return Shown("\n".join(sorted(found)))
 
 

@@ -13,7 +13,7 @@ from hashell.grammar import machine
 from hashell.grammar.bind import COMMON, WAIT, names_at, resolve
 from hashell.grammar.daily import SYNONYMS, daily_words, usual_for
 from hashell.grammar.index import SHORT_FORMS
-from hashell.grammar.kinds import DURATIONS
+from hashell.grammar.kinds import DURATIONS, with_title
 from hashell.grammar.lines import CLEAR, expected, last_command
 from hashell.grammar.offers import Files, Hint, Offers, OfNode, OfResource, Past, Stem
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, short_command, summaries
@@ -172,6 +172,7 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
     parameter, texts = expected(command, given)
 
     def decorate(found: list[Candidate]) -> list[Candidate]:
+        found = [with_title(one, scope) for one in found]
         if not any(isinstance(one, OfNode | OfResource) for one in found):
             return found
         from hashell.grammar.completion.states import with_states

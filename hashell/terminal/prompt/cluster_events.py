@@ -126,15 +126,23 @@ class CachedAgents:
 
     def __init__(self, source: AgentSource) -> None:
         self._source = source
-        self._found: tuple[tuple[str, str], ...] = ()
+        self._found: dict[str, str | None] = {}
+        """The titles by name; None until one is asked for."""
         self._looked_s: float | None = None
 
-    def offered(self) -> tuple[tuple[str, str], ...]:
-        """Full names with their titles."""
+    def offered(self) -> tuple[str, ...]:
+        """The full names."""
         now_s = time.monotonic()
         if self._looked_s is None or now_s - self._looked_s > KEPT_S:
-            self._found, self._looked_s = tuple(self._source.offered()), now_s
-        return self._found
+            self._found, self._looked_s = dict.fromkeys(self._source.offered()), now_s
+        return tuple(self._found)
+
+    def title(self, name: str) -> str:
+        """What an offered agent is for."""
+        title = self._found.get(name)
+        if title is None:
+            title = self._found[name] = self._source.title(name)
+        return title
 
     def resolve(self, text: str) -> Agent | None:
         """The agent that a name means."""

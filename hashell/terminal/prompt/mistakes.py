@@ -139,7 +139,7 @@ def _of_agents(after: Cib, edits: tuple[Edit, ...], scope: Scope) -> list[Diagno
             return Metadata(agent=agent.type)
         return scope.agents.metadata(agent)
 
-    return verify_agents(Cib(objects=objects), metadata_of, (name for name, _title in scope.agents.offered()))
+    return verify_agents(Cib(objects=objects), metadata_of, scope.agents.offered())
 
 
 def _of_mistake(mistake: Mistake, line: str) -> Remark:

@@ -8,6 +8,7 @@ from hashell.cluster.recipes.catalog import find_recipe
 from hashell.cluster.recipes.recipe import Recipe, Wanted, filled
 from hashell.cluster.recipes.without_login import needs_shell
 from hashell.commands.script import offered_values, values_in
+from hashell.grammar.kinds import with_title
 from hashell.grammar.words import quote
 from hashell.language.parse import parse_text
 from hashell.session.session import Session
@@ -71,7 +72,7 @@ def _field(session: Session, wanted: Wanted, defaults: Mapping[str, str], secret
         label=wanted.name,
         default=filled(wanted.default or "", defaults),
         help=sentence(wanted.help),
-        choices=choices_of(offered_values(session, wanted)),
+        choices=choices_of(with_title(one, session) for one in offered_values(session, wanted)),
         is_required=wanted.default is None,
         becomes_secret=wanted.name in secret,
     )

@@ -50,7 +50,7 @@ def can_be_added(session: Session, agent: Agent) -> bool:
     """Is the agent installed? The name of a unit may also be one that no list has, such as `openvpn@office`."""
     if agent.standard not in DESCRIBED:
         return agent.standard in STANDARDS and FILE.accepts(agent.type)
-    return session.agents.metadata(agent) is not None or any(str(agent) == name for name, _ in session.agents.offered())
+    return session.agents.metadata(agent) is not None or str(agent) in session.agents.offered()
 
 
 def _ask_instance(form: Form, agent: Agent) -> Agent:

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.cluster.recipes.catalog import web_recipes
 from hashell.configuration.agents import agent_of
-from hashell.grammar.kinds import CLASSES, COMMON_AGENTS, agent_candidates
+from hashell.grammar.kinds import CLASSES, COMMON_AGENTS, agent_candidates, with_title
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.web.forms.addresses import LEVELS
@@ -59,12 +59,9 @@ def add_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
 def agents_page(kind: str, session: Session, _viewer: Viewer, query: Query) -> Page:
     """The installed agents for a `resource` or a `device`; with `q`, those whose name or title contains it."""
     wanted, is_device = query.get("q", "").strip(), kind == "device"
-    agents = [
-        one
-        for one in agent_candidates(session)
-        if one.text.startswith("stonith:") == is_device
-        and wanted.casefold() in f"{one.text} {one.description}".casefold()
-    ]
+    of_kind = (one for one in agent_candidates(session) if one.text.startswith("stonith:") == is_device)
+    titled = (with_title(one, session) for one in of_kind)
+    agents = [one for one in titled if wanted.casefold() in f"{one.text} {one.description}".casefold()]
     if not agents and can_be_added(session, agent_of(wanted)):
         agents = [Candidate(wanted)]
     parts: dict[str, list[Link]] = {}

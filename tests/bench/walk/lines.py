@@ -205,22 +205,19 @@ options user admin
 options wait on
 """
 """These get --dry-run."""
-CHANGING = """
-resource stop mail0
-resource start mail0
---cib empty.xml --force configure load update first.crm
---cib empty.xml --force -f script
-"""
-"""After all of these, the cluster is as it was before."""
-SCRIPTS = (
+CHANGES = (
+    "resource stop mail0",
+    "resource start mail0",
     "configure\nset spare0.state a\ncommit\nunset spare0.state\ncommit\n",
-    "configure\nset spare0.state a\nundo\nredo\nmerge\nrefresh\n",
 )
+"""After all of these, the cluster is as it was before."""
 LINES = (
     *READING.strip().splitlines(),
     *(f"--dry-run {line}" for line in PREVIEWED.strip().splitlines()),
-    *CHANGING.strip().splitlines(),
-    *SCRIPTS,
+    "configure\nset spare0.state a\nundo\nredo\nmerge\nrefresh\n",
+    "--cib empty.xml --force configure load update first.crm",
+    "--cib empty.xml --force -f script",
+    *CHANGES,
 )
 
 LEFT_OUT = {

@@ -13,7 +13,7 @@ import pexpect
 from tests.bench.commands import LIMIT_S, LOOK_S, QUIET_MS, ms_of_daemons, ms_of_shells, ms_when_quiet
 from tests.bench.usage import cpu_seconds
 from tests.bench.walk.cluster import Walked
-from tests.bench.walk.lines import CALLS, FIRST_TAB, LINES, PAGES, TABS
+from tests.bench.walk.lines import CALLS, CHANGES, FIRST_TAB, LINES, PAGES, TABS
 from tests.labs.loopback import Ran
 from tests.web.server.site import Browser, hashell_web
 
@@ -42,7 +42,7 @@ class Walker:
 
     def command(self, line: str) -> Cost:
         (self._cluster.folder / "empty.xml").write_text(EMPTY_CIB)
-        return self._program(partial(self._cluster.shell, line))
+        return self._program(partial(self._cluster.shell, line), changes=line in CHANGES)
 
     def call(self, call: str) -> Cost:
         return self._program(partial(self._cluster.python, "-c", f"import hashell; hashell.connect().{call}"))
@@ -58,7 +58,7 @@ class Walker:
 
     def open_prompt(self) -> Cost:
         daemons_ms = ms_of_daemons(self._cluster.daemons)
-        return Cost(_ms_at_rest(self._prompt), ms_when_quiet(self._cluster.daemons) - daemons_ms)
+        return Cost(_ms_at_rest(self._prompt), ms_of_daemons(self._cluster.daemons) - daemons_ms)
 
     def tab_at_prompt(self, line: str) -> Cost:
         self._prompt.send(CLEAR_LINE)
@@ -69,19 +69,21 @@ class Walker:
 
     def page(self, address: str) -> Cost:
         pid, browser = self._web
-        daemons_ms, before_s = ms_when_quiet(self._cluster.daemons), cpu_seconds(pid)
+        daemons_ms, before_s = ms_of_daemons(self._cluster.daemons), cpu_seconds(pid)
         status = browser.get(address).status
         server_ms = (cpu_seconds(pid) - before_s) * 1000
         trouble = "" if status == 200 else f"status {status}"
         return Cost(server_ms, ms_of_daemons(self._cluster.daemons) - daemons_ms, trouble)
 
-    def _program(self, run: Callable[[], Ran], expected: str = "") -> Cost:
+    def _program(self, run: Callable[[], Ran], expected: str = "", *, changes: bool = False) -> Cost:
         daemons_ms, shells_ms = ms_of_daemons(self._cluster.daemons), ms_of_shells()
         ran = run()
         trouble = "" if expected in ran.out else f"no {expected}"
         if ran.code and not ran.out.startswith("HASHELL WARNING"):
             trouble = f"exit {ran.code}: {' '.join((ran.err or ran.out).split())}"
-        return Cost(ms_of_shells() - shells_ms, ms_when_quiet(self._cluster.daemons) - daemons_ms, trouble)
+        if changes:
+            ms_when_quiet(self._cluster.daemons)
+        return Cost(ms_of_shells() - shells_ms, ms_of_daemons(self._cluster.daemons) - daemons_ms, trouble)
 
     @cached_property
     def _prompt(self) -> pexpect.spawn:

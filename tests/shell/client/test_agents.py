@@ -271,10 +271,10 @@ def test_starting_a_device_by_hand_only_checks_that_it_works(places):
 def test_completion_shows_the_titles_of_agents_whose_metadata_was_read(places):
     program(places.ocf_root / "resource.d/acme/Made", SCRIPT.replace("Title", "'$(echo Title)'"))
     here = InstalledAgents(places)
-    assert dict(here.offered())["ocf:acme:Made"] == ""
+    assert here.title("ocf:acme:Made") == ""
     here.metadata("Made")
-    assert dict(here.offered())["ocf:acme:Made"] == "Title"
-    assert dict(InstalledAgents(places).offered())["ocf:acme:Made"] == "Title"
+    assert here.title("ocf:acme:Made") == "Title"
+    assert InstalledAgents(places).title("ocf:acme:Made") == "Title"
 
 
 def test_titles_are_read_from_the_files_without_running_an_agent(places):
@@ -283,7 +283,7 @@ def test_titles_are_read_from_the_files_without_running_an_agent(places):
     program(places.init_scripts / "httpd", "# Short-Description:  A web server\n")
     program(places.unit_folders[0] / "web.service", "[Unit]\nDescription=The site\n")
     program(places.ocf_root / "resource.d/acme/Late", "<resource-agent><parameters><shortdesc>No</shortdesc>")
-    titles = dict(InstalledAgents(places).offered())
+    titles = {name: InstalledAgents(places).title(name) for name in InstalledAgents(places).offered()}
     names = (
         "ocf:heartbeat:Thing",
         "stonith:fence_y",
@@ -372,6 +372,6 @@ def test_the_mounts_and_targets_of_packages_are_accepted_but_not_offered(tmp_pat
         for name in names:
             (folder / name).touch()
     agents = InstalledAgents(Places(systemctl=Path("/bin/true"), unit_folders=(own, packaged)))
-    offered = {name for name, _title in agents.offered() if name.startswith("systemd:")}
+    offered = {name for name in agents.offered() if name.startswith("systemd:")}
     assert offered == {"systemd:srv.mount", "systemd:ssh.socket"}
     assert agents.is_installed(Agent("systemd", "", "basic.target"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import ClassVar
 
 from hashell.session.options import Options
 from hashell.session.session import Session
@@ -61,15 +62,21 @@ _PARAMETERS = {
 class Agents:
     """Agents in the order of the alphabet, as a machine lists them."""
 
-    def offered(self) -> Iterable[tuple[str, str]]:
-        names = ("Delay", "Dummy", "Filesystem", "IPaddr", "IPaddr2")
-        return (
-            ("heartbeat:IPaddr", ""),
-            *((f"ocf:heartbeat:{name}", f"Manages {name}") for name in names),
-            ("stonith:fence_alom", "Sun ALOM"),
-            ("stonith:fence_ipmilan", "IPMI"),
-            ("systemd:nginx", "A web server"),
-        )
+    titles: ClassVar = {
+        "heartbeat:IPaddr": "",
+        **{
+            f"ocf:heartbeat:{name}": f"Manages {name}" for name in ("Delay", "Dummy", "Filesystem", "IPaddr", "IPaddr2")
+        },
+        "stonith:fence_alom": "Sun ALOM",
+        "stonith:fence_ipmilan": "IPMI",
+        "systemd:nginx": "A web server",
+    }
+
+    def offered(self) -> Iterable[str]:
+        return tuple(self.titles)
+
+    def title(self, name: str) -> str:
+        return self.titles[name]
 
     def resolve(self, text: str) -> Agent | None:
         return Agent("ocf", "heartbeat", text.rpartition(":")[2])

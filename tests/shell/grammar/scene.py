@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import ClassVar
 
 from hashell.language.lower import read_cib
 from hashell.session.options import Options
@@ -49,15 +50,20 @@ _IPADDR2 = Metadata(
 class FewAgents:
     """Three agents; one of them has meta-data."""
 
-    def offered(self) -> Iterable[tuple[str, str]]:
-        return (
-            ("ocf:heartbeat:IPaddr2", "Manages an IP address"),
-            ("ocf:heartbeat:Dummy", ""),
-            ("systemd:nginx", ""),
-        )
+    titles: ClassVar = {
+        "ocf:heartbeat:IPaddr2": "Manages an IP address",
+        "ocf:heartbeat:Dummy": "",
+        "systemd:nginx": "",
+    }
+
+    def offered(self) -> Iterable[str]:
+        return tuple(self.titles)
+
+    def title(self, name: str) -> str:
+        return self.titles[name]
 
     def resolve(self, text: str) -> Agent | None:
-        names = [name for name, _title in self.offered() if name == text or name.endswith(f":{text}")]
+        names = [name for name in self.offered() if name == text or name.endswith(f":{text}")]
         return Agent(*("", "", names[0])[-3:]) if names else None
 
     def metadata(self, agent: Agent | str) -> Metadata | None:

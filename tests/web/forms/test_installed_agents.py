@@ -24,7 +24,7 @@ class ListedOnce(InstalledAgents):
         super().__init__()
         self._offered = tuple(super().offered())
 
-    def offered(self) -> Iterator[tuple[str, str]]:
+    def offered(self) -> Iterator[str]:
         return iter(self._offered)
 
 

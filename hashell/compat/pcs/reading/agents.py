@@ -11,10 +11,9 @@ from hashell.session.session import Session
 from hashelld.model.resource import Agent
 
 
-def _installed(job: Job, *, is_fencing: bool) -> dict[Agent, str]:
-    found = {agent_of(name): title for name, title in job.agents.offered()}
-    ordered = sorted(found, key=lambda one: str(one).lower())
-    return {one: found[one] for one in ordered if (one.standard == "stonith") is is_fencing}
+def _installed(job: Job, *, is_fencing: bool) -> list[Agent]:
+    ordered = map(agent_of, sorted(job.agents.offered(), key=str.lower))
+    return [one for one in ordered if (one.standard == "stonith") is is_fencing]
 
 
 def _listing(kind: str, name_of: Callable[[Agent], str]) -> Callable[[Job], Asking]:
@@ -23,7 +22,7 @@ def _listing(kind: str, name_of: Callable[[Agent], str]) -> Callable[[Job], Aski
     def function(job: Job) -> Asking:
         wanted = job.words[0].lower() if job.words else ""
         installed = _installed(job, is_fencing=kind == "stonith")
-        found = {one: title for one, title in installed.items() if wanted in name_of(one).lower()}
+        found = [one for one in installed if wanted in name_of(one).lower()]
         if not found:
             raise PcsRefused(f"No {kind} agents {'matching the filter' if wanted else 'available'}.")
 

@@ -67,7 +67,7 @@ def described(job: Job, agent: Agent) -> tuple[Metadata | None, tuple[str, ...]]
     found = job.agents.metadata(agent)
     if found is not None:
         return found, ()
-    if agent.standard == "lsb" and str(agent) in {name for name, _ in job.agents.offered()}:
+    if agent.standard == "lsb" and str(agent) in job.agents.offered():
         return Metadata(agent=agent.type, actions=_SCRIPT_ACTIONS), ()
     text = f"Agent '{agent}' is not installed or does not provide valid metadata"
     if not job.is_forced:
@@ -77,7 +77,7 @@ def described(job: Job, agent: Agent) -> tuple[Metadata | None, tuple[str, ...]]
 
 def _by_type(job: Job, name: str) -> tuple[Agent, Metadata | None, tuple[str, ...]]:
     """The only agent of this type, whatever its provider."""
-    offered = [full for full, _ in job.agents.offered() if full.startswith("ocf:")]
+    offered = [full for full in job.agents.offered() if full.startswith("ocf:")]
     same = [full for full in offered if full.rpartition(":")[2].lower() == name.lower()]
     same = [full for full in same if full.rpartition(":")[2] == name] or same
     same = [full for full in same if not full.startswith(_OWN)] or same

@@ -6,12 +6,13 @@ tests/cases/pcs/walk has the commands and the options of pcs 0.9 to 0.12, the cl
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import chdir
 from copy import copy
 from functools import cache
 from pathlib import Path
 from tempfile import mkdtemp
+from typing import ClassVar
 
 import msgspec
 from msgspec.structs import replace
@@ -50,8 +51,7 @@ _TRIED = re.compile(r" \[(\S+)\]")
 class Agents(TestAgents):
     """Also a fencing agent and that of remote nodes; all can check their parameters."""
 
-    def offered(self) -> Iterable[tuple[str, str]]:
-        return (*super().offered(), ("stonith:fence_test", "A power switch"))
+    titles: ClassVar = {**TestAgents.titles, "stonith:fence_test": "A power switch"}
 
     def metadata(self, agent: Agent | str) -> Metadata | None:
         others = {"stonith:fence_test": "ip", "ocf:pacemaker:remote": "server"}
