@@ -7,10 +7,8 @@ import sys
 from functools import partial
 
 import hashelld.linux_only  # noqa: F401 - ends the program on other systems
-from hashell.api.cli.completion import answer_tab, print_completions
 from hashell.api.cli.errors import reporting_errors
 from hashell.api.cli.hosts import answer_other_host, hosts_of, run_on_host
-from hashell.api.cli.lines import run_lines
 from hashell.api.cli.options import TAB, parse
 from hashell.api.cli.sessions import back_end_of, follow_variables, open_session
 from hashell.session.source import source_of
@@ -30,6 +28,8 @@ def main(argv: list[str] | None = None) -> int:
 
 def _run(argv: list[str], *, owns_process: bool = False) -> int:
     if argv[:1] == [TAB] and len(argv) > 2:
+        from hashell.api.cli.completion import answer_tab
+
         return answer_tab(argv[1], argv[2], argv[3:])
     if argv in ([SERVE], [CHECK_NODE]):
         return answer_other_host(argv[0], main)
@@ -58,7 +58,11 @@ def _run(argv: list[str], *, owns_process: bool = False) -> int:
     session.options.given_source = source_of(session)
     try:
         if "complete" in arguments.values:
+            from hashell.api.cli.completion import print_completions
+
             return print_completions(session, arguments.values["complete"], wants_names=arguments.wants_names)
+        from hashell.api.cli.lines import run_lines
+
         return run_lines(arguments, session, back_end)
     finally:
         session.client.close()

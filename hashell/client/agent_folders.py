@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from tomllib import loads
 from typing import Final
 
 from hashell.errors import Refused
@@ -21,6 +20,8 @@ def agent_folder(key: str, usual: str, config: str = CONFIG) -> str:
         text = read_file(config, TOML)
         if key not in text:
             return usual
+        from tomllib import loads
+
         found = loads(text).get("agents", {}).get(key, usual)
     except (Refused, ValueError, AttributeError):
         return usual

@@ -16,16 +16,11 @@ import hashelld
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
-from hashell.client.device_calls import SurroundingsByHand, hashelld_caller
-from hashell.client.output import output_of
 from hashell.client.port import AgentCall
 from hashell.errors import Refused
 from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashell.settings import DEMO_FOLDER
-from hashelld.agents.classes import invocation
 from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
-from hashelld.agents.kinds import AgentRefused
-from hashelld.agents.ocf import as_variables, home_of
 from hashelld.config.plugins import external_dir
 from hashelld.config.programs import base_variables
 from hashelld.config.reading import content_of
@@ -73,7 +68,6 @@ _NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", 
 """Tools of cman that are named like fencing agents."""
 _CACHE_FORMAT: Final = "4"
 _OWN_FOLDER: Final = Path(hashelld.__file__).parent / "agents" / "ocf"
-_AROUND: Final = SurroundingsByHand()
 
 
 class Places(msgspec.Struct, frozen=True, kw_only=True):
@@ -231,6 +225,8 @@ class InstalledAgents:
 
     def call(self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]) -> AgentCall | None:
         """How to run an operation of an agent here; None if it is not installed, or does not have the operation."""
+        from hashelld.agents.ocf import as_variables, home_of
+
         if agent.standard not in ("ocf", "stonith"):
             return self._call_of_class(agent, operation, resource, parameters)
         path = self.file_of(agent)
@@ -258,6 +254,8 @@ class InstalledAgents:
         self, path: Path, agent: Agent, operation: str, parameters: Mapping[str, str]
     ) -> AgentCall | None:
         """Check a device or its parameters; None for every other operation, above all those that switch power."""
+        from hashell.client.device_calls import hashelld_caller
+
         check = _DEVICE_CHECKS.get(operation)
         if check is None or (check == "validate-all" and not agent.type.startswith(FENCE)):
             return None
@@ -275,6 +273,10 @@ class InstalledAgents:
         self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]
     ) -> AgentCall | None:
         """Init scripts, units and Heartbeat's scripts are called as the daemon calls them."""
+        from hashell.client.device_calls import SurroundingsByHand
+        from hashelld.agents.classes import invocation
+        from hashelld.agents.kinds import AgentRefused
+
         action = Action(
             kind=ActionKind.RESOURCE,
             resource=ResourceId(resource),
@@ -285,7 +287,7 @@ class InstalledAgents:
         if not self.is_installed(agent):
             return None
         try:
-            called = invocation(action, NodeId(os.uname().nodename), _AROUND, os.path.exists)
+            called = invocation(action, NodeId(os.uname().nodename), SurroundingsByHand(), os.path.exists)
         except AgentRefused:
             return None
         path = self.file_of(agent)
@@ -440,6 +442,8 @@ def _is_program(path: Path) -> bool:
 
 def _run(command: list[str], environment: dict[str, str], timeout_s: float) -> str | None:
     """The standard output of a program; None if it fails, takes too long or prints too much."""
+    from hashell.client.output import output_of
+
     try:
         ended = output_of(command, environment=environment, timeout_s=timeout_s, limit=_OUTPUT_BYTES)
     except OSError:

@@ -6,21 +6,14 @@ from typing import Annotated, Final
 
 from msgspec.structs import replace
 
-from hashell.commands.configure.show import configure_show
-from hashell.commands.incidents import history_fencings
 from hashell.commands.node.fence import Off, Reboot, node_clearstate, node_fence, node_fence_history
-from hashell.commands.ra import ra_info, ra_list
 from hashell.commands.resource.define import words_of
-from hashell.commands.resource.failures import resource_cleanup
-from hashell.commands.resource.start_stop import resource_start, resource_stop
-from hashell.compat.pcs import in_levels
 from hashell.errors import Refused
 from hashell.grammar.kinds import Kind, NodeRef, device_candidates, fence_agent_candidates, flag, node_candidates, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session.session import Session
-from hashell.status.overview import instances
 from hashelld.model.administration import Topology
 from hashelld.model.ids import ResourceId
 from hashelld.wire.client import GetHistory, HistoryIs
@@ -57,6 +50,7 @@ def stonith_status(session: Session, *names: NodeOrDevice) -> Outcome:
     device is asked; `stonith test` does that. `stonith` alone does the same as `stonith status`.
     """
     from hashell.cluster.fence_check.summary import fencing_table
+    from hashell.status.overview import instances
 
     try:
         incidents = session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents
@@ -71,6 +65,8 @@ def stonith_config(session: Session, *devices: DeviceRef) -> Outcome:
 
     It is the same as `configure show` with their names, but always hides passwords.
     """
+    from hashell.commands.configure.show import configure_show
+
     names: list[str] = [*devices] or [*(one.text for one in device_candidates(session)), *_levels(session)]
     return configure_show(session, *names) if names else Message(text=_NO_DEVICE)
 
@@ -81,6 +77,8 @@ def stonith_list(session: Session, filter_: Filter = "") -> Outcome:
 
     It is the same as `ra list stonith`. To see the devices of the cluster, use `stonith status`.
     """
+    from hashell.commands.ra import ra_list
+
     try:
         found = ra_list(session, "stonith")
     except Refused:
@@ -96,6 +94,8 @@ def stonith_list(session: Session, filter_: Filter = "") -> Outcome:
 @command(LEVEL, "describe", examples=("stonith describe fence_ipmilan",))
 def stonith_describe(session: Session, agent: FenceAgent) -> Outcome:
     """Describe a fencing agent and its parameters."""
+    from hashell.commands.ra import ra_info
+
     return ra_info(session, f"stonith:{agent.removeprefix('stonith:')}")
 
 
@@ -113,6 +113,8 @@ def stonith_create(session: Session, name: NewDevice, agent: FenceAgent, *settin
     pcmk_host_list names the nodes that it can switch off. If the device has other names for them, use pcmk_host_map.
     The device gets the monitor that its agent recommends. See `help fencing` for boards and hypervisors.
     """
+    from hashell.compat.pcs import in_levels
+
     said = in_levels.change(session, (LEVEL, "create", name, agent.removeprefix("stonith:"), *settings), "--force")
     if not session.client.has_cluster or session.is_dirty:
         return said
@@ -122,6 +124,8 @@ def stonith_create(session: Session, name: NewDevice, agent: FenceAgent, *settin
 @command(LEVEL, "update", examples=("stonith update fence-node2 ip=192.0.2.112",), in_web=True)
 def stonith_update(session: Session, device: DeviceRef, setting: Setting, *more: Setting) -> Outcome:
     """Change parameters of a fencing device."""
+    from hashell.compat.pcs import in_levels
+
     return in_levels.change(session, (LEVEL, "update", device, setting, *more), "--force")
 
 
@@ -131,6 +135,8 @@ def stonith_delete(session: Session, device: DeviceRef, *more: DeviceRef) -> Out
 
     Their constraints are deleted, too, and they are taken out of the levels.
     """
+    from hashell.compat.pcs import in_levels
+
     return in_levels.change(session, (LEVEL, "delete", device, *more), "--no-stop")
 
 
@@ -140,6 +146,8 @@ def stonith_enable(session: Session, device: DeviceRef, *more: DeviceRef) -> Out
 
     It is the same as `resource start`. To switch fencing on, use `configure property stonith-enabled=true`.
     """
+    from hashell.commands.resource.start_stop import resource_start
+
     return resource_start(session, device, *more)
 
 
@@ -149,6 +157,8 @@ def stonith_disable(session: Session, device: DeviceRef, *more: DeviceRef) -> Ou
 
     It is the same as `resource stop`.
     """
+    from hashell.commands.resource.start_stop import resource_stop
+
     return resource_stop(session, device, *more)
 
 
@@ -158,6 +168,8 @@ def stonith_cleanup(session: Session, device: DeviceRef | None = None, node: Nod
 
     It is the same as `resource cleanup`. Without a device, it clears the failures of all resources.
     """
+    from hashell.commands.resource.failures import resource_cleanup
+
     return resource_cleanup(session, device, node)
 
 
@@ -173,6 +185,9 @@ def stonith_level(session: Session, *words: LevelWord) -> Outcome:
     The words are add LEVEL NODE DEVICE …, delete LEVEL [NODE] [DEVICE …], or clear [NODE]. All devices of a level have
     to succeed; otherwise the next level is tried. Without words, the command prints the levels.
     """
+    from hashell.commands.configure.show import configure_show
+    from hashell.compat.pcs import in_levels
+
     if words and words != ("config",):
         said = in_levels.change(session, (LEVEL, "level", *words))
         return Message(text="The nodes and devices of all levels exist.") if words == ("verify",) else said
@@ -220,6 +235,8 @@ def stonith_history(session: Session, *nodes: NodeRef) -> Outcome:
 
     It is the same as `history fencings`; on Pacemaker, as `node fence-history`.
     """
+    from hashell.commands.incidents import history_fencings
+
     try:
         return history_fencings(session, *nodes)
     except Refused:  # There is no record of incidents, or the user may not read it.

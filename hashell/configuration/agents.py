@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
 from hashell.client.agents import title_of
@@ -27,6 +26,8 @@ def agents_of(session: Session, standard: str) -> list[Agent]:
 
 def described(session: Session, agents: list[Agent]) -> dict[Agent, str]:
     """The agents with their titles. Those that have none yet are asked, several at a time; the answers are cached."""
+    from concurrent.futures import ThreadPoolExecutor
+
     titles = {one: session.agents.title(str(one)) for one in agents}
     asked = [one for one, title in titles.items() if not title and one.standard in ("ocf", "stonith")]
     pool = ThreadPoolExecutor(ASKED_AT_ONCE)

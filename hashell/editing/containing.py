@@ -28,11 +28,10 @@ def following(cib: Cib, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
     Constraints that the given edits create or change are left as they are.
     """
     made = {edit.object.id for edit in edits if isinstance(edit, Put)}
-    before = {child for found in cib.objects for child in children_of(found)}
     into: dict[str, str] = {}
     for edit in edits:
         if isinstance(edit, Put) and isinstance(edit.object, Group | Clone | Bundle):
-            into |= {child: edit.object.id for child in children_of(edit.object) if child not in before}
+            into |= {child: edit.object.id for child in children_of(edit.object) if cib.parent_of(child) is None}
     if not into:
         return ()
     changed: list[Edit] = []

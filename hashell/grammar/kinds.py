@@ -347,6 +347,7 @@ DryRun = Annotated[bool, DRY_RUN]
 ShowSecrets = Annotated[bool, flag("show passwords on a terminal, too")]
 SetVerb = Annotated[str, choice("set:set NAME to VALUE", "delete:delete NAME", "show:print NAME, or all")]
 Cascade = Annotated[bool, flag("also change or delete objects that refer to it")]
+KeepRunning = Annotated[bool, flag("leave the services running, without the cluster")]
 Limit = Annotated[int, number("show only this many of the newest entries", 10, 50, 500)]
 Wait = Annotated[
     bool,

@@ -9,14 +9,12 @@ from typing import Final
 from hashell.distributions import own_os_release
 from hashell.errors import Usage
 from hashell.grammar.bind import Target, names_at, own_or_top
-from hashell.grammar.completion.complete import names_offered
 from hashell.grammar.daily import usual_for
 from hashell.grammar.elsewhere import aliased, elsewhere, named
 from hashell.grammar.helptext import all_help, command_help, continued, help_of, level_help, wrapped
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, exact_command, summaries
 from hashell.grammar.scope import Scope
-from hashell.grammar.search import options_named, search
 from hashell.grammar.topics import TOPICS, Topic, topic_of
 from hashell.outcomes import Candidate, Help, HelpPart
 from hashelld.cib.diagnostic import suggest
@@ -46,6 +44,8 @@ def help_for(words: Sequence[str], scope: Scope, width: int) -> Help:
 
 def subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """What Tab offers after `help` and these words."""
+    from hashell.grammar.completion.complete import names_offered
+
     topics = [Candidate(one.name, one.summary) for one in TOPICS]
     everything = Candidate(ALL, "List all commands.")
     if not before:
@@ -148,6 +148,8 @@ def _see_also(topic: Topic | None) -> Parts:
 
 
 def _options(name: str) -> Iterator[HelpPart]:
+    from hashell.grammar.search import options_named
+
     for kind, line, option in options_named(name):
         yield HelpPart(text=f"{option.name} is {kind}. {option.help} {option.notice}")
         rows = (
@@ -161,6 +163,8 @@ def _options(name: str) -> Iterator[HelpPart]:
 
 
 def _searched(words: list[str], scope: Scope, width: int) -> Parts:
+    from hashell.grammar.search import search
+
     query = " ".join(words)
     found: dict[str, str] = {}
     recipes = _command("script show").positionals[0].kind.candidates(scope, ())

@@ -10,7 +10,17 @@ from hashell.configuration.checks import attempt
 from hashell.editing import change
 from hashell.errors import Incomplete
 from hashell.grammar import offers
-from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, resource_candidates, word
+from hashell.grammar.kinds import (
+    Cascade,
+    GroupRef,
+    KeepRunning,
+    Kind,
+    ObjectRef,
+    choice,
+    flag,
+    resource_candidates,
+    word,
+)
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import ValueAtPath, value_paths
@@ -41,7 +51,6 @@ def _members(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
 
 ValuePath = Annotated[str, Kind(name="path", help="RESOURCE.NAME or RESOURCE.OPERATION.OPTION", offer=value_paths)]
 WithNodes = Annotated[bool, flag("also delete attributes of nodes")]
-KeepRunning = Annotated[bool, flag("leave the services running, without the cluster")]
 Member = Annotated[
     str, Kind(name="member", help="a primitive, optionally followed by before MEMBER or after MEMBER", offer=_members)
 ]

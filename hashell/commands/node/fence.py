@@ -8,7 +8,6 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
-from hashell.planning.waiting.fencing import await_off
 from hashell.session.session import Session
 from hashell.status.missing_votes import is_claiming, way_to_quorum
 from hashell.views.incident_text import span_text
@@ -39,6 +38,8 @@ def node_fence(
     With --confirm, no device is called: you confirm that the node is powered off. If it is not, its resources will run
     on two nodes at once.
     """
+    from hashell.planning.waiting.fencing import await_off
+
     if confirm + off + reboot > 1:
         raise Usage("Give only one of --confirm, --off and --reboot.")
     operation = "off" if off else "reboot" if reboot else ""

@@ -4,17 +4,24 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from hashell.commands.configure.objects import KeepRunning, configure_delete
 from hashell.configuration.changes import CONFIGURE
 from hashell.errors import Refused
-from hashell.grammar.kinds import AgentName, Cascade, Kind, ResourceRef, group_candidates, resource_candidates, word
+from hashell.grammar.kinds import (
+    AgentName,
+    Cascade,
+    KeepRunning,
+    Kind,
+    ResourceRef,
+    group_candidates,
+    resource_candidates,
+    word,
+)
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.language.quoting import KEYWORDS, quote_value, quote_word
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
-from hashell.status.overview import instances
 from hashelld.cib.diff import difference
 from hashelld.cib.resources import members_of, with_members
 from hashelld.model.constraint import Colocation, Order
@@ -106,6 +113,9 @@ def resource_delete(
     Their constraints are deleted, too, and so are the members of a group or clone. Without --cascade, you have to
     confirm that for members, orders and colocations, and if later members of its group stay: they may need it.
     """
+    from hashell.commands.configure.objects import configure_delete
+    from hashell.status.overview import instances
+
     named, cib = (resource, *more), session.cib()
     if keep_running:
         return configure_delete(session, *named, cascade=cascade, keep_running=True)

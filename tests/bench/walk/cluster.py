@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.bench.commands import LIMIT_S, MONITOR_S, TIMERS, ms_when_quiet
+from tests.bench.commands import MONITOR_S, TIMERS, ms_when_quiet
 from tests.bench.running import workplace
 from tests.bench.scale import ASK_S
 from tests.bench.sized import OnLoopback, Size, on_loopback
@@ -18,6 +18,8 @@ from tests.labs.loopback import Ran, environment, run_to_end
 from tests.labs.waiting import wait_until
 
 
+LIMIT_S = 1200.0
+"""On a busy machine, it takes many minutes to probe and start a thousand resources."""
 MONITOR = f"op monitor interval={MONITOR_S}s"
 DUMMY = f"ocf:hashell:Dummy {MONITOR}"
 SHARED = f"""

@@ -10,9 +10,9 @@ from functools import cached_property, partial
 import msgspec
 import pexpect
 
-from tests.bench.commands import LIMIT_S, LOOK_S, QUIET_MS, ms_of_daemons, ms_of_shells, ms_when_quiet
+from tests.bench.commands import LOOK_S, QUIET_MS, ms_of_daemons, ms_of_shells, ms_when_quiet
 from tests.bench.usage import cpu_seconds
-from tests.bench.walk.cluster import Walked
+from tests.bench.walk.cluster import LIMIT_S, Walked
 from tests.bench.walk.lines import CALLS, CHANGES, FIRST_TAB, LINES, PAGES, TABS
 from tests.labs.loopback import Ran
 from tests.web.server.site import Browser, hashell_web
