@@ -148,8 +148,7 @@ configure clone spares spare0
 configure colocation together inf: spare0 job0
 configure default-timeouts web0
 configure delete spare0 --cascade
-configure edit
-configure erase
+--force configure erase
 configure fencing_topology node1: fence-node1
 configure filter 'sed s/threshold=3/threshold=4/'
 configure group pair spare0
@@ -158,12 +157,12 @@ configure load replace all.crm
 configure location there job0 100: node2
 configure modgroup site0 add spare0
 configure monitor web0 10s:20s
-configure ms spares spare0
+--force configure ms spares spare0
 configure node node1 attributes rack=9
 configure op_defaults timeout=60s
 configure order first Mandatory: job0 spare0
 configure primitive new ocf:hashell:Dummy
-configure promotable spares spare0
+--force configure promotable spares spare0
 configure property batch-limit=50
 configure rename spare0 reserve
 configure revert -1
@@ -174,14 +173,14 @@ configure rsc_template other ocf:hashell:Dummy
 configure rsc_ticket needs-a site-a: job0
 configure rsctest spare0
 configure save saved.crm
-configure set web0.state web0.state
+configure set web0.params.state web0.state
 configure tag office: mail0 job0
 configure ungroup batch0 --cascade
 configure unset job0.state
 configure update primitive spare0 ocf:hashell:Dummy
 configure upgrade
 configure xml '<tag id="t"><obj_ref id="job0"/></tag>'
-cluster crash-test resource web0
+cluster crash-test resource proxy
 cib commit trial
 cib delete trial
 cib export exported.xml
@@ -208,13 +207,13 @@ options wait on
 CHANGES = (
     "resource stop mail0",
     "resource start mail0",
-    "configure\nset spare0.state a\ncommit\nunset spare0.state\ncommit\n",
+    "configure\nset spare0.params.state a\ncommit\nunset spare0.state\ncommit\n",
 )
 """After all of these, the cluster is as it was before."""
 LINES = (
     *READING.strip().splitlines(),
     *(f"--dry-run {line}" for line in PREVIEWED.strip().splitlines()),
-    "configure\nset spare0.state a\nundo\nredo\nmerge\nrefresh\n",
+    "configure\nset spare0.params.state a\nundo\nredo\nmerge\nrefresh\n",
     "--cib empty.xml --force configure load update first.crm",
     "--cib empty.xml --force -f script",
     *CHANGES,
@@ -225,6 +224,7 @@ LEFT_OUT = {
     "runs until it is ended; it shows what `status` shows": ("mon",),
     "starts a cluster of its own": ("demo",),
     "needs a draft that a prompt has left behind": ("configure resume",),
+    "needs a terminal; `configure filter` does the same without one": ("configure edit",),
     "needs containers": ("configure bundle",),
     "needs a database": ("resource rebuild", "resource release"),
     "needs a node that is down": ("node clearstate", "node delete", "stonith confirm"),
