@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 
 from hashelld.config.reading import text_in
+from hashelld.model.pattern import pattern
 
 
 OS_RELEASE: Final = "/etc/os-release"
@@ -90,7 +91,7 @@ _ZYPPER: Final = Customs(
 _UNKNOWN: Final = Customs(
     install="", upgrade="UPGRADE-COMMAND", ca_file="the system's trusted CAs", ca_update="", samba_unit="SAMBA-UNIT"
 )
-_PLACE: Final = re.compile(r"\{(?:(install|package) ([a-z0-9][a-z0-9+.-]*)|system\.(\w+))\}")
+_PLACE: Final = pattern(r"\{(?:(install|package) ([a-z0-9][a-z0-9+.-]*)|system\.(\w+))\}")
 
 
 def own_os_release() -> str:

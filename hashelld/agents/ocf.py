@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Iterable
 from typing import Final
@@ -23,6 +22,7 @@ from hashelld.model.agents.telling_line import error_before
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId
 from hashelld.model.names import OPERATION
+from hashelld.model.pattern import pattern
 from hashelld.model.resource import Agent
 from hashelld.model.secrecy.references import Parameters
 
@@ -41,10 +41,10 @@ _SEARCHED_LINES: Final = 100
 REASON_PREFIX: Final = "ocf-exit-reason:"
 PID_PREFIX: Final = "hashell-watch-pid:"
 """With this line, a monitor names the process whose end is to make it run again at once."""
-_RELOADS: Final = re.compile(r"<action\s[^>]*name=[\"']reload(?:-agent)?[\"']")
-_PARAMETER: Final = re.compile(r"<parameter\s[^>]*>")
-_IS_RELOADABLE: Final = re.compile(r"\sreloadable=[\"'](?:1|true|yes)[\"']")
-_NAME_OF: Final = re.compile(r"\sname=[\"']([\w.-]+)[\"']")
+_RELOADS: Final = pattern(r"<action\s[^>]*name=[\"']reload(?:-agent)?[\"']")
+_PARAMETER: Final = pattern(r"<parameter\s[^>]*>")
+_IS_RELOADABLE: Final = pattern(r"\sreloadable=[\"'](?:1|true|yes)[\"']")
+_NAME_OF: Final = pattern(r"\sname=[\"']([\w.-]+)[\"']")
 
 
 def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation:

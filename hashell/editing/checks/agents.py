@@ -21,6 +21,7 @@ from hashelld.model.agents.units import UNIT_SUFFIXES
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import meta_attribute
+from hashelld.model.pattern import pattern
 from hashelld.model.resource import (
     OPERATION_OPTIONS,
     Agent,
@@ -50,11 +51,11 @@ _OF_OPERATIONS: Final = frozenset({"depth"})
 """Agents give this with the actions in their meta-data, from where guides have copied it."""
 _ALWAYS: Final = frozenset({"start", "stop"})
 """Every resource has these operations. For a fencing device, the cluster itself carries them out."""
-_INTEGER: Final = re.compile(r"\s*[+-]?\d+\s*([a-zA-Z]*)\s*\Z")
+_INTEGER: Final = pattern(r"\s*[+-]?\d+\s*([a-zA-Z]*)\s*\Z")
 """A number, possibly with a unit: agents also declare times as integers."""
-_UNIT: Final = re.compile(r"|[mun]?s(ec(ond)?s?)?|min(ute)?s?|h((ou)?rs?)?|d(ays?)?|w|[kmgtp]i?b?|b", re.IGNORECASE)
+_UNIT: Final = pattern(r"|[mun]?s(ec(ond)?s?)?|min(ute)?s?|h((ou)?rs?)?|d(ays?)?|w|[kmgtp]i?b?|b", re.IGNORECASE)
 """No unit, or one of time or size."""
-_EXPLAINED: Final = re.compile(r'^[ \t]*"(\w+)"[ \t]*:', re.MULTILINE)
+_EXPLAINED: Final = pattern(r'^[ \t]*"(\w+)"[ \t]*:', re.MULTILINE)
 """A line of a description that explains one value."""
 _PROMOTING: Final = frozenset({"promote", "demote"})
 _DEFAULT_TIMEOUT: Final = "20s"

@@ -9,11 +9,13 @@ import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from hashelld.model.pattern import pattern
+
 
 LAST_LINES: Final = 3
 """At most so many lines are told."""
 BETWEEN: Final = " / "
-_STAMPS: Final = re.compile(
+_STAMPS: Final = pattern(
     r"""(?: (?:\d{4}[-/]\d\d[-/]\d\d[ T_]+ | \d+:\w\ \d+\ \w+\ \d{4}\ ) \d+:\d\d:\d\d\S* (?:\ \w{1,4}(?=\ \[))?
           | (?:[\w.-]+:\ )? \[(?i:emerg|alert|crit|error|warn|warning|notice|note|info|\d+)\]:?
           | \(\d+\)\ : | \d+\#\d+: | (?:ERROR|FATAL|CRIT|WARNING|INFO):
@@ -21,8 +23,8 @@ _STAMPS: Final = re.compile(
     re.VERBOSE,
 )
 """Times, process ids and levels, with which logs begin their lines."""
-_ROUTINE: Final = re.compile(r"\[(?i:warn|warning|notice|note|info)\]|\b(?:WARN|WARNING|NOTICE|INFO|DEBUG)\b")
-_SYSTEM_ERROR: Final = re.compile(
+_ROUTINE: Final = pattern(r"\[(?i:warn|warning|notice|note|info)\]|\b(?:WARN|WARNING|NOTICE|INFO|DEBUG)\b")
+_SYSTEM_ERROR: Final = pattern(
     r"""no\ such\ (?:file|device|process) | permission\ denied | operation\ not\ (?:permitted|supported)
       | no\ space\ left | quota\ exceeded | read-only\ file\ system | input/output\ error | stale\ file\ handle
       | (?:not|is)\ a\ directory | file\ (?:exists|too\ large|name\ too\ long) | bad\ file\ descriptor
@@ -32,12 +34,12 @@ _SYSTEM_ERROR: Final = re.compile(
       | no\ route\ to\ host | (?:network|host)\ is\ (?:unreachable|down) | endpoint\ is\ not\ connected""",
     re.VERBOSE | re.IGNORECASE,
 )
-_EXCEPTION: Final = re.compile(r"[\w.]+(?:Error|Exception): ")
-_GRAVE: Final = re.compile(r"(?<![\w:/])/\S+:\d+|\[(?i:emerg|alert|crit|error)\]|\b(?:FATAL|PANIC|panic):")
+_EXCEPTION: Final = pattern(r"[\w.]+(?:Error|Exception): ")
+_GRAVE: Final = pattern(r"(?<![\w:/])/\S+:\d+|\[(?i:emerg|alert|crit|error)\]|\b(?:FATAL|PANIC|panic):")
 """A place in a file, or a grave level."""
-_ERROR_LEVEL: Final = re.compile(r"\b(?:ERROR|CRIT|CRITICAL):")
+_ERROR_LEVEL: Final = pattern(r"\b(?:ERROR|CRIT|CRITICAL):")
 """Such a line is worth telling, but often only announces the cause."""
-_COMPLAINT: Final = re.compile(
+_COMPLAINT: Final = pattern(
     r"""\b(?: error | fatal | fail(?:s|ed|ure)? | cannot | can't | could(?:\ not|n't) | unable | denied | refused
       | bad | wrong
       | invalid | expired | missing | corrupt(?:ed)? | not\ found | does\ not\ exist | timed\ out | out\ of\ memory
