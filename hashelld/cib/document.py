@@ -52,6 +52,7 @@ Object = (
 
 _Value = TypeVar("_Value")
 _KEY_PREFIXES: Final = ("node:", "acl_target:")
+_WITH_PREFIX: Final = (Node, AclTarget)
 
 
 def key_of(item: Object) -> str:
@@ -90,9 +91,10 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     @cached_property
     def _named(self) -> dict[str, Object]:
         """Objects by key and by id. An object whose key equals its id comes first."""
-        by_key = {key_of(found): found for found in reversed(self.objects)}
-        by_id = {found.id: found for found in reversed(self.objects)}
-        exact = {name: found for name, found in by_key.items() if found.id == name}
+        prefixed = [found for found in reversed(self.objects) if isinstance(found, _WITH_PREFIX)]
+        by_key = {key_of(found): found for found in prefixed}
+        by_id = {found.id: found for found in prefixed}
+        exact = {found.id: found for found in reversed(self.objects) if not isinstance(found, _WITH_PREFIX)}
         return by_key | by_id | exact
 
     @cached_property
@@ -102,7 +104,7 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
             if isinstance(found, Group):
                 for member in found.members:
                     parents.setdefault(member, found)
-            elif isinstance(found, Clone | Bundle) and found.child is not None:
+            elif isinstance(found, (Clone, Bundle)) and found.child is not None:
                 parents.setdefault(found.child, found)
         return parents
 
@@ -114,12 +116,12 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     @cached_property
     def resources(self) -> tuple[Resource, ...]:
         """Primitives, groups, clones, bundles and templates."""
-        return tuple(o for o in self.objects if isinstance(o, Primitive | Group | Clone | Bundle | Template))
+        return tuple(o for o in self.objects if isinstance(o, Resource))
 
     @cached_property
     def constraints(self) -> tuple[Constraint, ...]:
         """Location, colocation, order and ticket constraints."""
-        return tuple(o for o in self.objects if isinstance(o, Location | Colocation | Order | TicketConstraint))
+        return tuple(o for o in self.objects if isinstance(o, Constraint))
 
     @cached_property
     def properties(self) -> tuple[Properties, ...]:

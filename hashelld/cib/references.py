@@ -183,7 +183,7 @@ def children_of(item: Object | None) -> tuple[ResourceId, ...]:
     """The resources directly inside a container."""
     if isinstance(item, Group):
         return item.members
-    child = item.child if isinstance(item, Clone | Bundle) else None
+    child = item.child if isinstance(item, (Clone, Bundle)) else None
     return () if child is None else (child,)
 
 
