@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import signal
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, suppress
 from functools import cached_property, partial
 
 import msgspec
@@ -89,7 +90,7 @@ class Walker:
     def _prompt(self) -> pexpect.spawn:
         variables = {**self._cluster.variables, "TERM": "xterm-256color", "PROMPT_TOOLKIT_NO_CPR": "1"}
         prompt = pexpect.spawn(sys.executable, ["-m", "hashell"], env=variables, dimensions=(40, 120), timeout=LIMIT_S)
-        self._stack.enter_context(closing(prompt))
+        self._stack.callback(_end, prompt)
         prompt.expect(PROMPT)
         return prompt
 
@@ -114,6 +115,13 @@ def steps() -> Iterator[tuple[str, Callable[[Walker], Cost]]]:
         yield f"Tab at the prompt: {line}", partial(Walker.tab_at_prompt, line=line)
     for address in PAGES.split():
         yield f"web {address}", partial(Walker.page, address=address)
+
+
+def _end(prompt: pexpect.spawn) -> None:
+    """`close` alone waits only for a moment, which is too short on a busy machine."""
+    prompt.kill(signal.SIGKILL)
+    prompt.wait()
+    prompt.close()
 
 
 def _ms_at_rest(prompt: pexpect.spawn) -> float:
