@@ -35,7 +35,9 @@ def collect_less_often() -> None:
 
 
 def _collected(_phase: str, _details: dict[str, int]) -> None:
+    """Run only once: Python drops what is raised here, so a Ctrl-C during a later search would be lost."""
     gc.set_threshold(COLLECTED_AFTER)
+    gc.callbacks.remove(_collected)
 
 
 def load_all_code() -> None:

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from hashell.grammar.registry import all_commands
+from hashell.start import COLLECTED_AFTER
 from tests.labs.loopback import SHELL_LIMIT_S, Daemon, LoopbackCluster, environment
 from tests.tidy.layers import ONLY_FOR_THE_SHELL
 from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules, nodes_of
@@ -191,3 +192,13 @@ def test_scripts_for_nodes_are_read_when_their_module_is_imported():
         if isinstance(call, ast.Call) and ast.unparse(call.func) == "Script.beside"
     ]
     assert not late, "\n".join(late)
+
+
+def test_no_code_runs_after_a_search_for_garbage():
+    """A signal that arrives during the search would be handled there, and Python drops what such code raises."""
+    code = "import gc, hashell.start; hashell.start.collect_less_often(); gc.collect()\n"
+    code += "print(gc.callbacks, gc.get_threshold()[0])"
+    done = subprocess.run(
+        [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True, timeout=30
+    )
+    assert done.stdout == f"[] {COLLECTED_AFTER}\n"
