@@ -180,7 +180,7 @@ configure unset job0.state
 configure update primitive spare0 ocf:hashell:Dummy
 configure upgrade
 configure xml '<tag id="t"><obj_ref id="job0"/></tag>'
-cluster crash-test resource proxy
+--force cluster crash-test resource proxy
 cib commit trial
 cib delete trial
 cib export exported.xml
