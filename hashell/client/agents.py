@@ -16,16 +16,11 @@ import hashelld
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
-from hashell.client.device_calls import SurroundingsByHand, hashelld_caller
-from hashell.client.output import output_of
 from hashell.client.port import AgentCall
 from hashell.errors import Refused
 from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashell.settings import DEMO_FOLDER
-from hashelld.agents.classes import invocation
 from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
-from hashelld.agents.kinds import AgentRefused
-from hashelld.agents.ocf import as_variables, home_of
 from hashelld.config.plugins import external_dir
 from hashelld.config.programs import base_variables
 from hashelld.config.reading import content_of
@@ -73,7 +68,6 @@ _NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", 
 """Tools of cman that are named like fencing agents."""
 _CACHE_FORMAT: Final = "4"
 _OWN_FOLDER: Final = Path(hashelld.__file__).parent / "agents" / "ocf"
-_AROUND: Final = SurroundingsByHand()
 
 
 class Places(msgspec.Struct, frozen=True, kw_only=True):
@@ -183,27 +177,32 @@ class InstalledAgents:
             return is_listed(agent.type, self.types(agent.standard))
         return self._is_here(agent)
 
-    def offered(self) -> Iterator[tuple[str, str]]:
-        """The full names of the agents to choose from, each with its title if that is known without running it."""
-        for agent in self.agents():
-            if not self._is_part_of_system(agent):
-                if self._metadata.get(agent) is not None or not self._titles.get(agent):
-                    self._titles[agent] = self._title(agent)
-                yield str(agent), self._titles[agent]
+    def offered(self) -> Iterator[str]:
+        """The full names of the agents to choose from."""
+        return (str(agent) for agent in self.agents() if not self._is_part_of_system(agent))
+
+    def title(self, name: str) -> str:
+        """What an agent is for, if that is known without running it."""
+        agent = self.resolve(name)
+        if agent is None:
+            return ""
+        if self._metadata.get(agent) is not None or not self._titles.get(agent):
+            self._titles[agent] = self._title(agent)
+        return self._titles[agent]
 
     def _is_part_of_system(self, agent: Agent) -> bool:
         """Is it a mount, target or the like that only a package provides? It is accepted, but nobody looks for it."""
         if agent.standard not in ("systemd", "service") or not agent.type.endswith(_SYSTEM_TYPES):
             return False
         own = (folder for folder in self._places.unit_folders if folder.parts[-3:-2] != ("lib",))
-        return not any((folder / agent.type).exists() for folder in own)
+        return not any(os.path.exists(f"{folder}/{agent.type}") for folder in own)
 
     def _title(self, agent: Agent) -> str:
         path = self.file_of(agent)
         known = self._metadata.get(agent)
         if known is None and agent.standard in ("systemd", "service"):
-            files = (folder / unit_name(agent.type) for folder in self._places.unit_folders)
-            return title_in(next((one for one in files if one.exists()), self._places.init_scripts / agent.type))
+            files = (f"{folder}/{unit_name(agent.type)}" for folder in self._places.unit_folders)
+            return title_in(Path(next(filter(os.path.exists, files), f"{self._places.init_scripts}/{agent.type}")))
         written = title_in(path) if known is None and path is not None else ""
         if not written and known is None and path is not None:
             known = _load(self._cache_file(path))
@@ -226,6 +225,8 @@ class InstalledAgents:
 
     def call(self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]) -> AgentCall | None:
         """How to run an operation of an agent here; None if it is not installed, or does not have the operation."""
+        from hashelld.agents.ocf import as_variables, home_of
+
         if agent.standard not in ("ocf", "stonith"):
             return self._call_of_class(agent, operation, resource, parameters)
         path = self.file_of(agent)
@@ -253,6 +254,8 @@ class InstalledAgents:
         self, path: Path, agent: Agent, operation: str, parameters: Mapping[str, str]
     ) -> AgentCall | None:
         """Check a device or its parameters; None for every other operation, above all those that switch power."""
+        from hashell.client.device_calls import hashelld_caller
+
         check = _DEVICE_CHECKS.get(operation)
         if check is None or (check == "validate-all" and not agent.type.startswith(FENCE)):
             return None
@@ -270,6 +273,10 @@ class InstalledAgents:
         self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]
     ) -> AgentCall | None:
         """Init scripts, units and Heartbeat's scripts are called as the daemon calls them."""
+        from hashell.client.device_calls import SurroundingsByHand
+        from hashelld.agents.classes import invocation
+        from hashelld.agents.kinds import AgentRefused
+
         action = Action(
             kind=ActionKind.RESOURCE,
             resource=ResourceId(resource),
@@ -280,7 +287,7 @@ class InstalledAgents:
         if not self.is_installed(agent):
             return None
         try:
-            called = invocation(action, NodeId(os.uname().nodename), _AROUND, os.path.exists)
+            called = invocation(action, NodeId(os.uname().nodename), SurroundingsByHand(), os.path.exists)
         except AgentRefused:
             return None
         path = self.file_of(agent)
@@ -435,6 +442,8 @@ def _is_program(path: Path) -> bool:
 
 def _run(command: list[str], environment: dict[str, str], timeout_s: float) -> str | None:
     """The standard output of a program; None if it fails, takes too long or prints too much."""
+    from hashell.client.output import output_of
+
     try:
         ended = output_of(command, environment=environment, timeout_s=timeout_s, limit=_OUTPUT_BYTES)
     except OSError:
