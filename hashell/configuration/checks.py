@@ -88,7 +88,7 @@ class Checked(msgspec.Struct):
         """The warnings as texts. Raises `Refused` with all errors and, unless forced, objections."""
         advice = "" if self.errors else "\nNothing was changed. Use --force to do it anyway."
         self.refuse(self.errors if is_forced else [*self.errors, *self.objections], origin, advice)
-        return tuple(_shown([found], origin) for found in (*self.objections, *self.warnings))
+        return _each_shown((*self.objections, *self.warnings), origin)
 
     def refuse(self, refusing: Sequence[Diagnostic], origin: Origin, advice: str = "") -> None:
         """Raise `Refused` for these diagnostics, if there are any.

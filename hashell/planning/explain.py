@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from hashell.outcomes.explanation import Contribution, Explanation, NodeScore, PartExplained
@@ -55,7 +55,16 @@ def explain(view: ClusterView, resource: ResourceId) -> Explanation:
 
     The first member decides for a group; the instances of a clone each decide for themselves.
     """
-    plan, ledger = _plan_for(view, resource)
+    return explain_all(view, [resource])[0]
+
+
+def explain_all(view: ClusterView, resources: Sequence[ResourceId]) -> list[Explanation]:
+    """The same for several resources, from one plan."""
+    plan, ledger = _plan_for(view, resources)
+    return [_explained(plan, ledger, resource) for resource in resources]
+
+
+def _explained(plan: Plan, ledger: _Ledger, resource: ResourceId) -> Explanation:
     situation = plan.situation
     item = situation.by_id.get(resource) or situation.by_base.get(resource)
     if item is None:
@@ -63,11 +72,11 @@ def explain(view: ClusterView, resource: ResourceId) -> Explanation:
     return _Explainer(plan, ledger, resource).explain(item)
 
 
-def _plan_for(view: ClusterView, resource: ResourceId) -> tuple[Plan, _Ledger]:
-    """A plan that is right for the resource. Unlinked resources count only if the load of the nodes decides."""
-    others = unlinked(view, [resource])
+def _plan_for(view: ClusterView, resources: Sequence[ResourceId]) -> tuple[Plan, _Ledger]:
+    """A plan that is right for the resources. Unlinked resources count only if the load of the nodes decides."""
+    others = unlinked(view, resources)
     if 2 * sum(one.size for one in others.values()) > len(view.cib.resources):  # Otherwise, a try would gain little.
-        ledger, linked = _Ledger(), view.cib.derived(Links).reached([resource])
+        ledger, linked = _Ledger(), view.cib.derived(Links).reached(resources)
         plan = Plan(view, ledger.take, others)
         heeds_load = any(item.heeds_load for item in plan.situation.items if item.base_id in linked)
         if not heeds_load and plan.rest() is not None:

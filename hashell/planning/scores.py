@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from hashell.outcomes import Table
-from hashell.planning.explain import explain
+from hashell.planning.explain import explain_all
 from hashell.session.session import Session
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import ResourceId
@@ -20,8 +20,7 @@ def score_table(session: Session, resources: Sequence[ResourceId] = ()) -> Table
     names = resources or tuple(r.id for r in session.cib().resources if not isinstance(r, Template))
     rows = [
         (name, score.node, format_score(score.total), "chosen" if score.node in found.planned_on else "")
-        for name in names
-        for found in (bounded(partial(explain, view, name)),)
+        for name, found in zip(names, bounded(partial(explain_all, view, names)), strict=True)
         for score in found.scores
     ]
     return Table(columns=("resource", "node", "score", "placed"), rows=tuple(rows))
