@@ -16,6 +16,7 @@ from hashell.session.session import Session
 from hashell.status.monitoring.ranges import parse_range
 from hashell.status.monitoring.time_limit import time_limit
 from hashell.views.checks.check import render_check
+from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from tests.shell.memory import WATCHED, MemoryClient, Shell
@@ -172,6 +173,11 @@ def test_a_cluster_that_hangs_is_given_up() -> None:
 def test_the_time_limit_ends_with_its_block() -> None:
     with pytest.raises(TimedOut), time_limit(250):
         _spin()
+
+
+def test_a_time_limit_that_ends_during_a_plan_is_no_fault_of_the_configuration() -> None:
+    with pytest.raises(TimedOut), time_limit(250):
+        bounded(_spin)
 
 
 def test_text_of_users_cannot_add_figures() -> None:
