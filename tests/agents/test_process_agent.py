@@ -409,6 +409,17 @@ def test_a_talkative_program_fills_neither_memory_nor_disk(agent: Agent, flood: 
     assert sum(file.stat().st_size for file in agent.out.parent.iterdir()) < 2**21
 
 
+def test_a_megabyte_of_output_takes_few_new_processes(agent: Agent):
+    """The program waits while they start, and that takes long on a busy machine."""
+    counting = agent.folder / "dd"
+    counting.write_text(f'#!/bin/sh\necho >>{agent.folder}/runs\nexec {shutil.which("dd")} "$@"\n')
+    counting.chmod(0o755)
+    agent.variables["PATH"] = f"{agent.folder}:{os.defpath}"
+    agent.start(command=f"sh -c 'head -c 10M /dev/zero; echo >written; exec {SLEEP}'")
+    agent.line_in("written")
+    assert (agent.folder / "runs").read_text().count("\n") <= 15
+
+
 @pytest.mark.needs("root")
 @pytest.mark.parametrize("free_kib", [4, 2048])
 def test_a_full_file_system_hinders_neither_the_start_nor_the_program_nor_the_stop(tmp_path: Path, free_kib: int):
