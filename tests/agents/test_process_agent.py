@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from subprocess import PIPE
 
 import msgspec
 import pytest
@@ -21,6 +22,7 @@ import pytest
 import hashelld
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import BASE_ENVIRONMENT
+from hashelld.io.agents.journal import members, program_name
 from hashelld.model.agents.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 from tests.e2e.released.releases import LAST_RELEASE, unpack
@@ -44,17 +46,18 @@ class Agent:
         self.agents = AGENTS
         self.out = folder / "Process/rsc:0.out"
 
-    def run(self, operation: str, interval_ms: int = 0, timeout_ms: int = 200_000) -> int:
+    def launch(self, operation: str, interval_ms: int = 0, timeout_ms: int = 200_000) -> subprocess.Popen[str]:
         wanted = action("ocf:hashell:Process", operation, **self.parameters)
         wanted = msgspec.structs.replace(wanted, interval_ms=interval_ms, timeout_ms=timeout_ms)
         around = Around(own_ocf_root=str(self.agents), state_dir=str(self.folder))
         called = invocation(wanted, NODE, around)
         environment = BASE_ENVIRONMENT | called.environment | self.variables
-        ended = subprocess.run(
-            called.argv, env=environment, capture_output=True, text=True, timeout=LIMIT_S, check=False
-        )
-        self.said = ended.stdout + ended.stderr
-        return ended.returncode
+        return subprocess.Popen(called.argv, env=environment, stdout=PIPE, stderr=PIPE, text=True, process_group=0)
+
+    def run(self, operation: str, interval_ms: int = 0, timeout_ms: int = 200_000) -> int:
+        running = self.launch(operation, interval_ms, timeout_ms)
+        self.said = "".join(running.communicate(timeout=LIMIT_S))
+        return running.returncode
 
     def start(self, **parameters: str) -> int:
         """Start it, and return the pid that its monitor names."""
@@ -387,6 +390,20 @@ def test_the_keeper_holds_nothing_and_ignores_a_pkill(agent: Agent):
     assert (keeper / "cwd").readlink() == Path("/")
     assert agent.cue(pid) == ["exited with status 2"]
     assert (agent.run("monitor"), Path(f"/proc/{pid}").exists()) == (7, False)
+
+
+@pytest.mark.parametrize("start_wait", ["100", "0"])
+def test_a_start_that_has_lost_its_daemon_does_not_hold_up_the_next_one(agent: Agent, start_wait: str):
+    """That daemon sends SIGTERM to the agent's group, and waits for it during most of `restart_grace`."""
+    agent.parameters["start_wait"] = start_wait
+    with agent.launch("start") as start:
+        if start_wait == "0":
+            start.stdout.close()
+        else:
+            wait_until(lambda: "tail" in {program_name(one.pid) for one in members({start.pid})}, LIMIT_S, "it waits")
+            os.killpg(start.pid, signal.SIGTERM)
+    wait_until(lambda: not any(members({start.pid})), LIMIT_S, "the group has ended")
+    assert agent.run("monitor", 1_000) == 0
 
 
 def test_a_stop_ends_a_keeper_that_hangs(agent: Agent):
