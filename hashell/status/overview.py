@@ -43,6 +43,7 @@ from hashelld.wire.client import StatusIs, view_of
 
 
 if TYPE_CHECKING:
+    from hashell.client.port import Client
     from hashelld.policy.history.report import InstanceState
     from hashelld.policy.state.situation import Situation
 
@@ -82,7 +83,7 @@ def report(
         has_cluster=has_cluster,
         secret_flaw=flaw,
         has_time=lambda: time.monotonic() < end_s,
-        kept=_kept_for(session),
+        kept=kept_for(session.client, status),
         said=FailureOutput(session.client, status, cib).of,
         wants_steps=wants_steps,
     )
@@ -146,10 +147,9 @@ def report_of(
     return replace(shown, findings=findings, readiness=readiness and readiness.beside(critical_fault(findings)))
 
 
-def _kept_for(session: Session) -> Kept | None:
+def kept_for(client: Client, status: StatusIs) -> Kept | None:
     """A state in the middle of a transition does not come again. Without `unknown`, instances depend on the clock."""
-    status = session.status()
-    if not (session.client.has_cluster and session.client.socket) or status.in_flight or status.unknown is None:
+    if not (client.has_cluster and client.socket) or status.in_flight or status.unknown is None:
         return None
     return own_cache()
 

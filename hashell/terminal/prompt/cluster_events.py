@@ -17,7 +17,7 @@ from hashell.outcomes import StatusReport
 from hashell.planning.failback.failovers import read_past
 from hashell.planning.failures.output import FailureOutput
 from hashell.session.session import Session
-from hashell.status.overview import report_of
+from hashell.status.overview import kept_for, report_of
 from hashell.views.redaction.free_text import heard
 from hashell.views.redaction.typed import without_controls
 from hashelld.cib.document import Cib
@@ -110,7 +110,8 @@ class Watch(Follower):
             if cib is not None and (is_news or is_aged):
                 told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)
                 said = FailureOutput(client, told, cib.cib).of
-                report = report_of(told, cib.cib, past=past, has_cluster=not self._is_file, said=said)
+                kept = kept_for(client, told)
+                report = report_of(told, cib.cib, past=past, has_cluster=not self._is_file, kept=kept, said=said)
                 self.report = without_controls(report)
             self._changed()
 
