@@ -100,7 +100,8 @@ def _statement(text: str, scope: Scope) -> list[Diagnostic]:
     statements, wrong = parse_text(text)
     again = redefined(scope.cib(), statements, scope.uncommitted_ids())
     cib = Cib(tuple(found for found in scope.cib().objects if found.id not in again)) if again else scope.cib()
-    cib = _without_wrong(cib, {found.id for one in statements for found in one.objects}, scope)
+    defined = {found.id for one in statements for found in one.objects}
+    cib = _without_wrong(cib, defined, scope)
     edits, refused = lower(
         statements, cib, Mode.CREATE, lambda type_: scope.agents.resolve(type_) or default_agent(type_)
     )
@@ -110,7 +111,8 @@ def _statement(text: str, scope: Scope) -> list[Diagnostic]:
         after = apply(cib, edits)
     except EditRefused:
         return []  # The error is reported when the statement runs.
-    found = locate([*verify(after), *_of_agents(after, edits, scope)], statements)
+    named = defined | {one.item.id for one in statements}  # A `monitor` statement defines no object.
+    found = locate([*verify(after, named), *_of_agents(after, edits, scope)], statements)
     return [one for one in found if one.line]
 
 
@@ -119,7 +121,7 @@ def _without_wrong(cib: Cib, named: set[str], scope: Scope) -> Cib:
     old = tuple(Put(found) for found in cib.objects if found.id in named)
     if not old or len(cib.objects) > CHECKED_OBJECTS_MAX:
         return cib
-    wrong = {one.object for one in (*verify(cib), *_of_agents(cib, old, scope)) if not one.is_warning} & named
+    wrong = {one.object for one in (*verify(cib, named), *_of_agents(cib, old, scope)) if not one.is_warning} & named
     return Cib(tuple(found for found in cib.objects if found.id not in wrong))
 
 

@@ -10,6 +10,7 @@ from hashelld.cib.diagnostic import Diagnostic, suggest
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.properties import KNOWN, is_closed, properties
 from hashelld.cib.references import children_of, references_in, sections_of
+from hashelld.cib.resources import with_members
 from hashelld.cib.verify.addresses import check_address, check_ping_nodes
 from hashelld.cib.verify.administration import (
     check_acl_target,
@@ -64,28 +65,36 @@ _WHOLE: Final = re.compile(r"[+-]?\d+\Z")
 Lookup = Callable[[str], Option | None]
 
 
-def verify(cib: Cib) -> list[Diagnostic]:
-    """Find everything that is wrong or doubtful, in the order of the configuration. Errors prevent a commit."""
+def verify(cib: Cib, names: Iterable[str] | None = None) -> list[Diagnostic]:
+    """Find everything that is wrong or doubtful, in the order of the configuration. Errors prevent a commit.
+
+    With `names`, what is wrong with other objects may be left out.
+    """
+    objects = cib.objects
+    if names is not None:
+        ids = with_members(cib, names)  # The check of a primitive may blame its clone.
+        objects = tuple(found for found in objects if found.id in ids)
     checks = _Checks(Verifier(cib))
-    for found in cib.objects:
+    for found in objects:
         checks.check(found)
     check_holds(checks.verifier, cib)
     check_ping_nodes(checks.verifier)
     check_ids(checks.verifier)
     check_fencing(checks.verifier)
-    check_order_loops(checks.verifier)
-    check_contradictions(checks.verifier)
+    if any(isinstance(found, Order | Group) for found in objects):
+        check_order_loops(checks.verifier)
+    if any(isinstance(found, Location | Colocation) for found in objects):
+        check_contradictions(checks.verifier)
     return checks.verifier.found
 
 
 class _Checks:
     """Checks the objects of a configuration one after another."""
 
-    __slots__ = ("_members", "_sound", "verifier")
+    __slots__ = ("_sound", "verifier")
 
     def __init__(self, verifier: Verifier) -> None:
         self.verifier = verifier
-        self._members: dict[str, str] = {}
         self._sound: set[tuple[Operation, ...]] = set()
         """Operations without diagnostics. Many primitives have the same ones."""
 
@@ -297,7 +306,7 @@ class _Checks:
         elif isinstance(collective, Group) and getattr(child, "agent", None) == REMOTE:
             message = f"{collective.id}: '{member}' connects to a remote node, so it cannot be in a group"
             self.verifier.error(collective, "remote-resource", message, member)
-        owner = self._members.setdefault(member, collective.id)
+        owner = self.verifier.parent_of(member)
         if owner != collective.id:
             message = f"'{member}' is in both '{owner}' and '{collective.id}'"
             self.verifier.error(collective, "child-in-use", message, member)
