@@ -15,8 +15,9 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.agents_values import keeping
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put, apply
+from hashelld.cib.edit import Edit, Put, apply, touched
 from hashelld.cib.procedures import with_records_of
+from hashelld.cib.references import children_of
 from hashelld.model.node import Node
 from hashelld.model.wording import shortened
 
@@ -36,10 +37,13 @@ def change_draft(
     """Apply edits to the draft. `drafted` replaces the text if no commit follows; by default that gets a remark."""
     if not edits:
         return Message(text=UNCHANGED, data={"changed": False})
-    after = edited(session.draft.cib, edits)
-    held, notes = with_left_behind(session, session.draft.cib, after)
-    if notes:
-        edits += tuple(Put(one) for one in held.resources if one != after.find(one.id))
+    before = session.draft.cib
+    notes: Notes = ()
+    if any(children_of(before.find(name)) for name in touched(edits)):  # Otherwise nothing can leave its parent.
+        after = edited(before, edits)
+        held, notes = with_left_behind(session, before, after)
+        if notes:
+            edits += tuple(Put(one) for one in held.resources if one != after.find(one.id))
     session.edit(edits)
     if session.level == CONFIGURE:
         return noted(Message(text=drafted or in_draft(text), data={"changed": True}), notes)
@@ -64,7 +68,7 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
     if not session.options.force:  # A configuration that was stored with such a name can be brought back.
         refuse_new_options(before.objects, cib.objects, " Use --force to keep it anyway.")
     session.refuse_unstashing(before, cib.objects)
-    session.drafts.change(cib, session.command_line)
+    session.drafts.change(cib, session.command_line, cib.objects)
     if origin is not None:
         session.drafts.places |= origin.places()
     if session.level != CONFIGURE:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from enum import Enum
+from functools import cached_property
 from typing import Final
 
 import msgspec
@@ -118,18 +119,17 @@ def default_agent(type_: str) -> Agent | None:
 class _Lowering:
     """The configuration to which statements are being added."""
 
-    __slots__ = ("_before", "_mode", "_objects", "_parents", "_resolve", "_touched", "found")
-
     def __init__(self, cib: Cib, mode: Mode, resolve: Resolver) -> None:
         self._before = {key_of(o): o for o in cib.objects}
         self._objects: dict[str, Object] = dict(self._before)
-        self._parents: dict[str, str] = {}
         self._mode, self._resolve = mode, resolve
         self._touched: dict[str, Statement] = {}
         self.found: list[Diagnostic] = []
-        for found in cib.objects:
-            for child in children_of(found):
-                self._parents[child] = found.id
+
+    @cached_property
+    def _parents(self) -> dict[str, str]:
+        """The container of each resource. Only statements about containers need it."""
+        return {child: found.id for found in self._before.values() for child in children_of(found)}
 
     def edits(self) -> tuple[Edit, ...]:
         changed = (i for i in self._touched if i in self._objects and self._objects[i] != self._before.get(i))

@@ -13,6 +13,7 @@ from hashell.problems import Problem
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, apply
 from hashelld.model.ids import Version
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.model.wording import stated
 from hashelld.wire import client as wire
 from hashelld.wire.marks import person_of
@@ -44,6 +45,8 @@ class Draft(msgspec.Struct, frozen=True, kw_only=True):
     cib: Cib
     made_by: str = ""
     """The command line of its last change."""
+    new_secrets: frozenset[str] = frozenset()
+    """The secrets that its changes have brought in."""
 
     @property
     def is_dirty(self) -> bool:
@@ -98,6 +101,12 @@ class Drafts:
         return draft is not None and draft.is_dirty
 
     @property
+    def secrets(self) -> frozenset[str]:
+        """The secrets that the draft has or has had."""
+        draft = self._current
+        return frozenset() if draft is None else draft.new_secrets | draft.original.derived(secrets_in)
+
+    @property
     def new_ids(self) -> frozenset[str]:
         """The objects that the draft adds."""
         draft = self._current
@@ -105,12 +114,16 @@ class Drafts:
             return frozenset()
         return frozenset(found.id for found in draft.cib.objects) - {found.id for found in draft.original.objects}
 
-    def change(self, cib: Cib, line: str) -> Draft:
-        """Replace the configuration of the draft because of a command line, as one step for `undo`."""
+    def change(self, cib: Cib, line: str, changed: tuple[Object, ...]) -> Draft:
+        """Replace the configuration of the draft because of a command line, as one step for `undo`.
+
+        `changed` has at least its new and changed objects. Only these are searched for secrets.
+        """
         before = self.current
         self._undo.append(before)
         self._redo.clear()
-        return self._set(msgspec.structs.replace(before, cib=cib, made_by=line))
+        secrets = before.new_secrets | secrets_in(changed)
+        return self._set(msgspec.structs.replace(before, cib=cib, made_by=line, new_secrets=secrets))
 
     @contextmanager
     def trial(self) -> Iterator[None]:
@@ -182,7 +195,10 @@ class Drafts:
 
     def resume(self, saved: SavedDraft) -> None:
         """Resume a saved draft, and merge it with the applied configuration if nobody changed the same objects."""
-        self._current = Draft(base=saved.base, original=saved.original, cib=saved.cib, made_by="resume")
+        secrets = frozenset(secrets_in(saved.cib))
+        self._current = Draft(
+            base=saved.base, original=saved.original, cib=saved.cib, made_by="resume", new_secrets=secrets
+        )
         self.merge()
 
     def _set(self, draft: Draft) -> Draft:
@@ -239,7 +255,8 @@ def _merged(draft: Draft, applied: wire.CibIs, *, prefers_ours: bool | None) -> 
         Delete(conflict.id) if conflict.ours is None else Put(conflict.ours) for conflict in conflicts if prefers_ours
     )
     merged = edited(applied.cib, (*edits, *ours))
-    return Draft(base=applied.version, original=applied.cib, cib=merged, made_by="merge"), names
+    secrets = frozenset(secrets_in(merged))
+    return Draft(base=applied.version, original=applied.cib, cib=merged, made_by="merge", new_secrets=secrets), names
 
 
 def refuse_stars(before: Cib, objects: Iterable[Object]) -> None:

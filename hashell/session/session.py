@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from itertools import chain
 from typing import TYPE_CHECKING, Final, NoReturn, TypeVar
 
 import msgspec
@@ -171,8 +172,9 @@ class Session:
         """The secrets that the current command has seen: in the configuration, the draft, the status and its line."""
         nodes = () if self._status is None else self._status.nodes
         attributes = (text for view in nodes for name, text in view.status.attributes.items() if is_secret(name))
-        more = (*secrets_of_command(self.command_line), *attributes)
-        return known_in(self._seen, self.drafts.cib or Cib(), more=more, nodes=(view.node for view in nodes))
+        more = (*secrets_of_command(self.command_line), *attributes, *self.drafts.secrets)
+        drafted = (one.id for one in (self.drafts.cib or Cib()).objects)
+        return known_in(self._seen, more=more, names=chain((view.node for view in nodes), drafted))
 
     def expect(self, request: wire.Request, kind: type[A], timeout_ms: int = 10_000) -> A:
         """Send a request that needs an answer of this type."""
@@ -430,13 +432,14 @@ class Session:
 
     def edit(self, edits: tuple[Edit, ...]) -> Draft:
         """Apply edits to the draft, as one step for `undo`."""
-        after = edited(self.draft.cib, edits)
-        refuse_stars(self.draft.cib, _put(edits))
-        self.refuse_unstashing(self.draft.cib, _put(edits))
-        refuse_new_options(self.draft.cib.objects, after.objects)
+        before, ids = self.draft.cib, touched(edits)
+        after = edited(before, edits)
+        refuse_stars(before, _put(edits))
+        self.refuse_unstashing(before, _put(edits))
+        refuse_new_options(_among(before, ids), _among(after, ids))
         if self.drafts.script_line is not None:
-            self.drafts.places |= dict.fromkeys(touched(edits), self.drafts.script_line)
-        return self.drafts.change(after, self.command_line)
+            self.drafts.places |= dict.fromkeys(ids, self.drafts.script_line)
+        return self.drafts.change(after, self.command_line, _put(edits))
 
     def refuse_unstashing(self, before: Cib, objects: tuple[Object, ...]) -> None:
         """Raise `Refused` if a change would put a stashed value into the cluster's configuration."""
@@ -496,7 +499,7 @@ class Session:
             return Settled(since)
         ids = touched(edits)
         if base is None:  # Edits with a base come from a draft or a shadow, and were looked at when they were made.
-            refuse_new_options((one for one in self.applied().cib.objects if one.id in ids), _put(edits))
+            refuse_new_options(_among(self.applied().cib, ids), _put(edits))
             refuse_stars(self.applied().cib, _put(edits))
         self.refuse_unstashing(self.applied().cib, _put(edits))
         self.running.touched |= ids
@@ -557,6 +560,10 @@ def _expected(request: wire.Request, answer: wire.Answer, kind: type[A]) -> A:
     if isinstance(answer, kind):
         return answer
     raise Refused(f"hashelld answered {type(answer).__name__} to {type(request).__name__}: is it another version?")
+
+
+def _among(cib: Cib, ids: frozenset[str]) -> Iterator[Object]:
+    return (one for one in cib.objects if one.id in ids)
 
 
 def _put(edits: tuple[Edit, ...]) -> tuple[Object, ...]:

@@ -51,8 +51,7 @@ Object = (
 """Everything in a configuration that has its own id and can be edited by itself."""
 
 _Value = TypeVar("_Value")
-_KEY_PREFIXES: Final = ("node:", "acl_target:")
-_WITH_PREFIX: Final = (Node, AclTarget)
+_KEY_PREFIXES: Final[dict[type, str]] = {Node: "node:", AclTarget: "acl_target:"}
 
 
 def key_of(item: Object) -> str:
@@ -61,14 +60,12 @@ def key_of(item: Object) -> str:
     It is the id, except for nodes and users, whose names may equal the id of another object: a remote node usually has
     the name of the resource that connects to it. Their keys begin with `node:` and `acl_target:`.
     """
-    if isinstance(item, Node):
-        return f"node:{item.id}"
-    return f"acl_target:{item.id}" if isinstance(item, AclTarget) else item.id
+    return _KEY_PREFIXES.get(type(item), "") + item.id
 
 
 def candidate_keys(name: str) -> tuple[str, ...]:
     """The keys that a plain name can stand for, the most likely one first."""
-    return (name, *(prefix + name for prefix in _KEY_PREFIXES))
+    return (name, *(prefix + name for prefix in _KEY_PREFIXES.values()))
 
 
 PROPERTY, RSC_DEFAULTS, OP_DEFAULTS = "property", "rsc_defaults", "op_defaults"
@@ -91,10 +88,10 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     @cached_property
     def _named(self) -> dict[str, Object]:
         """Objects by key and by id. An object whose key equals its id comes first."""
-        prefixed = [found for found in reversed(self.objects) if isinstance(found, _WITH_PREFIX)]
+        prefixed = [found for found in reversed(self.objects) if type(found) in _KEY_PREFIXES]
         by_key = {key_of(found): found for found in prefixed}
         by_id = {found.id: found for found in prefixed}
-        exact = {found.id: found for found in reversed(self.objects) if not isinstance(found, _WITH_PREFIX)}
+        exact = {found.id: found for found in reversed(self.objects) if type(found) not in _KEY_PREFIXES}
         return by_key | by_id | exact
 
     @cached_property

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 
 from msgspec.structs import replace
 
@@ -13,16 +14,16 @@ from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
 
 
-def known_in(*cibs: Cib, more: Iterable[str] = (), nodes: Iterable[str] = ()) -> Known:
-    """The secrets of these configurations, and `more`. The names of their objects and of `nodes` stay readable."""
-    names = (*nodes, *(found.id for cib in cibs for found in cib.objects))
+def known_in(*cibs: Cib, more: Iterable[str] = (), names: Iterable[str] = ()) -> Known:
+    """The secrets of these configurations, and `more`. The names of their objects, and `names`, stay readable."""
+    readable = chain(names, (found.id for cib in cibs for found in cib.objects))
     secrets = (secret for cib in cibs for secret in cib.derived(secrets_in))
-    return Known((*secrets, *more), names)
+    return Known((*secrets, *more), readable)
 
 
 def heard_nodes(nodes: tuple[NodeView, ...], cib: Cib) -> tuple[NodeView, ...]:
     """The nodes without secrets in the reasons of their operations."""
-    return masked_nodes(nodes, known_in(cib, nodes=(view.node for view in nodes))) if has_reasons(nodes) else nodes
+    return masked_nodes(nodes, known_in(cib, names=(view.node for view in nodes))) if has_reasons(nodes) else nodes
 
 
 def masked_nodes(nodes: tuple[NodeView, ...], known: Known) -> tuple[NodeView, ...]:

@@ -130,7 +130,7 @@ def _secrets(gathered: Gathered) -> Known:
     if (told := gathered.answers) is None:
         return Known()
     more = (*secrets_in((told.history.entries, told.status)), *told.stashed)
-    return known_in(told.cib, more=more, nodes=(view.node for view in told.status.nodes))
+    return known_in(told.cib, more=more, names=(view.node for view in told.status.nodes))
 
 
 def _readme(gathered: Gathered, shown: list[Moment], left_out: int, unmasked: list[Unmasked]) -> str:

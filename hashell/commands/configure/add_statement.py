@@ -20,7 +20,7 @@ from hashell.editing.upgrade.upgrade import accepted, is_refused
 from hashell.grammar.secrecy import unmasked
 from hashell.language.lower import Mode, lower
 from hashell.language.parse import parse_text
-from hashell.language.tree import Statement
+from hashell.language.tree import Monitor, Statement
 from hashell.outcomes import Outcome
 from hashell.session.draft import refuse_stars
 from hashell.session.session import Session
@@ -80,8 +80,8 @@ def add(
     more_edits = following(session.draft.cib, edits)
     before = session.draft.cib
     said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted="" if created else done)
-    if adds_monitors:
-        said = typed_monitors.with_losses(said, before, apply(base, edits), statements[0])
+    if adds_monitors and isinstance(statements[0].item, Monitor):
+        said = typed_monitors.with_losses(said, before, apply(base, edits), statements[0].item.id)
     return replace(
         typed_monitors.with_notes(said, added),
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),
@@ -159,7 +159,8 @@ def _without(session: Session, statements: list[Statement], replaced: set[str]) 
     """The draft without what these statements replace, and what they correct: new objects that cannot be committed."""
     draft = session.draft
     gone = set(replaced)
-    if again := ({found.id for one in statements for found in one.objects} & session.uncommitted_ids()) - replaced:
+    existing = {found.id for one in statements for found in one.objects if draft.cib.find(found.id)} - replaced
+    if existing and (again := existing & session.uncommitted_ids()):
         checked = check_change(session, draft.original, draft.cib)
         gone |= again & {found.object for found in (*checked.errors, *checked.objections)}
     return Cib(tuple(found for found in draft.cib.objects if found.id not in gone)) if gone else draft.cib

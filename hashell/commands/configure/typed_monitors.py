@@ -92,9 +92,8 @@ def _is_edit_without_monitor(session: Session, typed: Primitive) -> bool:
     return not any(one.name == MONITOR for one in (*old.operations, *typed.operations))
 
 
-def with_losses(said: Message, before: Cib, after: Cib, statement: Statement) -> Message:
-    """The message, which also tells the monitors that have given way to a `monitor` statement."""
-    name = statement.item.id if isinstance(statement.item, Monitor) else ""
+def with_losses(said: Message, before: Cib, after: Cib, name: str) -> Message:
+    """The message, which also tells the monitors that have given way to a `monitor` statement for `name`."""
     old, new = before.find(name), after.find(name)
     if not isinstance(old, Primitive) or not isinstance(new, Primitive):
         return said

@@ -28,7 +28,7 @@ def heard(answer: A, cib: Callable[[], Cib]) -> A:
     """An answer without secrets in its free text. `cib` is called only if there is any."""
     match answer:
         case StatusIs() if has_reasons(answer.nodes) or answer.incidents or answer.fenced:
-            return cast("A", _status(answer, known_in(cib(), nodes=(view.node for view in answer.nodes))))
+            return cast("A", _status(answer, known_in(cib(), names=(view.node for view in answer.nodes))))
         case LogIs() if answer.lines or answer.said:
             return cast("A", _log(answer, known_in(cib())))
         case HistoryIs():

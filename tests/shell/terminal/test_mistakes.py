@@ -88,7 +88,7 @@ def test_a_line_for_another_level_is_checked_for_that_level():
 
 def test_a_large_configuration_is_checked_only_when_the_line_is_run():
     session = session_of(level="configure")
-    session.drafts.change(Cib(tuple(Node(id=NodeId(f"n{at}")) for at in range(CHECKED_OBJECTS_MAX + 1))), "load")
+    session.drafts.change(Cib(tuple(Node(id=NodeId(f"n{at}")) for at in range(CHECKED_OBJECTS_MAX + 1))), "load", ())
     line = "location l nosuch 100: node1 "
     assert remarks(line, len(line), session) == ()
 
