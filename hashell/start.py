@@ -48,6 +48,7 @@ def load_all_code() -> None:
     """
     for package in ("hashell", *(f"hashelld.{name}" for name in _OF_DAEMON)):
         _load(package)
+    gc.collect(0)  # Such a command runs for long. It would gather some 60 MiB of garbage before its first search.
 
 
 def load_views() -> None:

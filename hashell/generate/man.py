@@ -246,7 +246,7 @@ _FILES: Final = (
     ("~/.local/state/hashell/drafts", "Drafts of the configuration that were not committed."),
     ("~/.local/state/hashell/shadows", "Shadow configurations (level `cib`)."),
     ("~/.local/state/hashell/history", "Lines typed at the prompt, without those that look like secrets; mode 0600."),
-    ("~/.cache/hashell", "Cached results of `status` and `check`. It is safe to delete."),
+    ("~/.cache/hashell", "Cached results of `status`, `check` and the prompt. It is safe to delete."),
 )
 _WRITING: Final = """
 Files are replaced atomically: if a command fails, the old file remains. A file keeps its mode and, if your permissions

@@ -149,7 +149,9 @@ def test_only_notifications_of_nothing_may_be_left_out(ours, theirs, is_right):
 
 
 def test_the_manual_has_exactly_the_allowed_differences():
-    section = (ROOT / "man/internals/hashelld-agent-interface.7.md").read_text().partition("## DIFFERENCES FROM PACEMAKER")[2]
+    section = (
+        (ROOT / "man/internals/hashelld-agent-interface.7.md").read_text().partition("## DIFFERENCES FROM PACEMAKER")[2]
+    )
     rows = [line.strip("| ").split(" | ") for line in section.splitlines() if line.startswith("| ")][1:]
     assert [what for what, _how, _why in rows] == list(ALLOWED)
 
