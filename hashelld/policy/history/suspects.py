@@ -2,7 +2,7 @@
 
 Rule: that is no reason to interrupt a healthy copy. Only that node gets a stop. Until it succeeds, the resource starts
 on no other node, so the healthy copy stays where it is. If it may not, the node is fenced first. Without a healthy
-copy, the history counts like any other.
+copy, the history counts like any other. If the node is lost, its fencing takes the place of the stop.
 
 The rule does not hold for clones, with another `multiple-active`, or with a written `on-fail`. A member of a group
 whose probe and stop have failed does not keep the members before it from starting.
@@ -24,6 +24,7 @@ from hashelld.policy.state.items import UNAME, Item, is_discovered
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Needs
 
 
 def is_suspected(situation: Situation, item: Item, node: Node, results: list[ActionResult]) -> bool:
@@ -32,7 +33,9 @@ def is_suspected(situation: Situation, item: Item, node: Node, results: list[Act
         return False
     if item.clone is not None or item.is_device or item.is_removed or item.multiple_active != "stop_start":
         return False
-    if not node.is_online or node.is_unclean or node.is_leaving or node.is_maintenance:
+    is_present = node.is_online and not (node.is_unclean or node.is_leaving)
+    awaits_fencing = node.is_unclean and item.needs >= Needs.FENCING and can_fence(situation, node)
+    if node.is_maintenance or not (is_present or awaits_fencing):
         return False
     if on_fail_of(situation, item, "monitor", 0) != "restart":
         return False

@@ -327,3 +327,28 @@ def test_a_stop_in_place_of_a_probe_that_a_maintenance_interrupts_makes_no_copy(
         cluster.world.run(3_000)
         cluster.set_maintenance(is_on=False)
     assert cluster.serving(WEB) == [active]
+
+
+@pytest.mark.parametrize("fault", [FAILING, HANGING], ids=str)
+def test_the_loss_of_a_node_whose_probe_has_failed_restarts_no_healthy_copy(fault):
+    with checked(make_world(1, 3), GROUP) as cluster:
+        active, sick, _ = roles(cluster)
+        cluster.give(fault, [sick])
+        cluster.clean_up("web")
+        cluster.world.run(15_000)
+        cluster.crash(sick)
+    assert (cluster.serving(WEB), starts(cluster)) == ([active], [active])
+
+
+def test_what_needs_a_refusing_service_runs_on_when_an_idle_node_is_lost_after_a_maintenance():
+    app = Part("app", link=Link.BOTH)
+    with checked(make_world(1, 3), (WEB, app)) as cluster:
+        active, idle, _ = roles(cluster)
+        cluster.give(REFUSAL, cluster.world.names)
+        cluster.world.run(6_000)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(2_000)
+        cluster.crash(idle)
+    assert (cluster.serving(app), starts(cluster)) == ([active], [active])
