@@ -199,11 +199,15 @@ def _words(line: str) -> tuple[str, ...]:
     rest = [word.text.partition("=")[0] for word in words[target.used :]]
     if "--help" not in rest:
         _admit(target.command, rest)
-    with suppress(BadLine):  # The command itself reports that.
-        call = call_at(join([word.text for word in words]), "", None)
-        if isinstance(call, Call) and call.endless_option and "--help" not in rest:
-            raise Usage(f"{call.command.path} {call.endless_option} is not possible from Python: {_ENDLESS}")
+        _refuse_endless(join([word.text for word in words]))
     return tuple(word.text for word in (*words[: target.used], *options, *words[target.used :]))
+
+
+def _refuse_endless(line: str) -> None:
+    with suppress(BadLine):  # The command itself reports that.
+        call = call_at(line, "", None)
+        if isinstance(call, Call) and call.endless_option:
+            raise Usage(f"{call.command.path} {call.endless_option} is not possible from Python: {_ENDLESS}")
 
 
 def _admit(command: Command, rest: list[str]) -> None:

@@ -35,8 +35,6 @@ def still_held(before: Cib, after: Cib) -> tuple[Cib, tuple[str, ...]]:
 
     A value that the change itself gives to a resource or to its new parent counts instead.
     """
-    if all(before.parent_of(one.id) in (None, after.parent_of(one.id)) for one in after.resources):
-        return after, ()  # Nothing has left its parent.
     found = [(one.id, *held) for one in after.resources for held in left_behind(before, after, one.id)]
     told: dict[tuple[str, str, str], list[str]] = {}
     for resource, parent, name, value in sorted(found, key=lambda held: len(parents_of(before, held[0]))):
