@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.model.ids import Millis
+from hashelld.takeover.devices import POWER_OFF_MS
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, Cluster
 from tests.sim.lasting.services import BYSTANDERS, Service
@@ -33,7 +34,14 @@ class Bystanders:
         self._look()
 
     def _on_power_cut(self, host: Host) -> None:
-        self._excuse(host.settings.deadtime_ms + (host.settings.ended_ms or DEVICE_MS) + JOIN_MS)
+        self._excuse(host.settings.deadtime_ms + self._delay_ms(host) + (host.settings.ended_ms or DEVICE_MS) + JOIN_MS)
+
+    def _delay_ms(self, host: Host) -> Millis:
+        """If the first node of a pair crashes, the second waits for the default delay: hashell-fencing(7)."""
+        names = self._cluster.world.names
+        if len(names) == 2 and host.name == self._cluster.crashing == min(names):
+            return host.settings.deadtime_ms + POWER_OFF_MS
+        return 0
 
     def _excuse(self, span_ms: Millis) -> None:
         self._excused_until_ms = max(self._excused_until_ms, self._cluster.now + span_ms)
