@@ -13,7 +13,7 @@
 local WIDTH = 71 -- Of a paragraph, on a terminal of 80 columns.
 local GAP = 3 -- Between two columns of a table.
 local PANDOC_WIDTH = 70 -- The widths of columns are given to pandoc as parts of this.
-local DATE = '2027-01-08' -- Of the release. Fixed, so that the same text always gives the same page.
+local DATE = '2027-01-10' -- Of the release. Fixed, so that the same text always gives the same page.
 local VERSION = arg[1]
 
 local stringify = pandoc.utils.stringify
