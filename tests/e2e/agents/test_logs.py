@@ -168,6 +168,7 @@ def test_following_goes_on_across_a_restart_a_move_and_a_death(
         await_text(file, "On node1:\n")
         own.shell("resource", "restart", name).ok()
         own.shell("--wait", "resource", "move", name, "node2").ok()
+        await_text(file, "On node2:\n")  # In a shared file, node1 may read the first lines of node2.
         await_text(file, "\nnode2 ")
         if not is_shared:
             cluster["node2"].end(signal.SIGKILL)
@@ -180,4 +181,4 @@ def test_following_goes_on_across_a_restart_a_move_and_a_death(
         runs.setdefault(run, []).append(int(count))
     assert len(runs) == (3 if is_shared else 4)
     assert all(counts == list(range(1, len(counts) + 1)) for counts in runs.values())
-    assert ("On node2:\n" in file.read_text(), "skipped" in file.read_text()) == (True, False)
+    assert "skipped" not in file.read_text()
