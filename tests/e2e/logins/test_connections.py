@@ -176,7 +176,7 @@ def test_a_pause_that_does_not_help_is_made_once(lab: NewMachines) -> None:
     sh(lab, "node2", "iptables -A INPUT -p tcp --dport 22 -j REJECT")
     ran = [typed(lab, f"{RUN} true node2") for _ in range(2)]
     assert [(one.code, one.err.count("Waiting")) for one in ran] == [(1, 1), (1, 0)]
-    assert "Connection refused: its firewall rejects" in ran[1].err
+    assert "Connection refused: its firewall rejects" in ran[1].out
 
 
 def test_ctrl_c_ends_the_wait_for_scripts_that_still_run(lab: NewMachines, command: Command) -> None:
@@ -200,7 +200,7 @@ def test_ctrl_c_ends_a_pause(lab: NewMachines) -> None:
 def test_a_caller_with_a_time_limit_does_not_meet_a_new_pause_each_time(lab: NewMachines) -> None:
     sh(lab, "node2", "iptables -A INPUT -p tcp --dport 22 -j REJECT")
     line = "sudo timeout -s KILL 10 hashell cluster run true node2"
-    wait_until(lambda: "its firewall rejects" in typed(lab, line).err.partition("error")[2], 3 * PAUSE_S, "it ends", 0)
+    wait_until(lambda: "its firewall rejects" in typed(lab, line).out, 3 * PAUSE_S, "it ends", 0)
 
 
 def test_a_key_is_copied_behind_a_limit(lab: NewMachines) -> None:
@@ -223,7 +223,7 @@ def test_a_full_tmp_does_not_hide_why_a_login_fails(lab: NewMachines) -> None:
     sh(lab, "node1", "mount -o remount,size=8m /tmp; cat /dev/zero >/tmp/full || true")
     ran = typed(lab, "hashell cluster run true node2")
     sh(lab, "node1", "rm /tmp/full")
-    assert "Permission denied" in ran.err
+    assert "Permission denied" in ran.out
 
 
 @pytest.mark.gate
