@@ -57,7 +57,7 @@ def test_one_command_adds_each_unit_and_none_writes_beside_the_disk(tmp_path: Pa
             assert starts(lab) == {holder: ["first"], other: []}
 
             lab.shell("node1", "--wait", *BIND.split()).ok()
-            (hint,) = re.findall(r"hashell (configure .*)", said)
+            (hint,) = re.findall(r"hashell (resource create .*)", said)
             hint = hint.replace("NAME", "more").replace("UNIT", "second")
             lab.shell("node1", "--wait", *hint.split()).ok()
             assert starts(lab) == {holder: ["first", "second"], other: []}
