@@ -21,9 +21,18 @@ MOVE = ("hashell", "resource", "move", "web", "node2")
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+def shared_site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     with LoopbackCluster(tmp_path_factory.mktemp("site"), ("node1", "node2")) as cluster:
         yield Site(cluster)
+
+
+@pytest.fixture
+def site(shared_site: Site) -> Site:
+    """web runs on node1. An earlier move may have left it on node2, even if it was interrupted."""
+    cluster = shared_site.cluster
+    if (cluster.folder / "runs-node2").exists():
+        cluster["node1"].shell("resource", "move", "web", "node1").ok()
+    return shared_site
 
 
 @pytest.mark.parametrize(
