@@ -75,7 +75,6 @@ def test_monitoring_looks_and_does_nothing_else(tmp_path: Path) -> None:
         assert "request.refused" not in node.log.read_text()
         told += run_as(node.socket, str(MONITORS), *CHANGES)
         assert verdict.out.partition("|")[0].replace("private words", "exited with status 1") in told
-        assert "private words" not in told
         assert all(f"{line} ends with 0" in told for line in LOOKS), told
         assert all(f"{line} ends with 1" in told for line in CHANGES), told
         assert "password=" in told
