@@ -48,6 +48,8 @@ def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> No
                 for one in metadata.parameters:
                     assert one.deprecated or f"params.{one.name}" in form.fields, address
                     form.fields |= {key: example(one) for key in form.required if key == f"params.{one.name}"}
+            if "params.ssl_secure" in form.fields:  # Some devices are refused without TLS.
+                form.fields["params.ssl_secure"] = "true"
             if "meta-data cannot be read" in form.seen:
                 form.fields["force"] = "yes"
             assert form.run().startswith("Done"), (address, form.errors())
