@@ -26,6 +26,7 @@ LINES_LIMIT_S = 900.0
 """For a hundred commands, on a machine that has other work."""
 REFUSED = {
     "acknowledge": "resource cleanup",
+    "resource logs": "needs a running cluster of hashelld",
     "resource move": "already runs on node1",
     "resource secret": "cibsecret",
     "node power": "fence_x",
