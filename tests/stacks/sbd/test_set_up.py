@@ -97,7 +97,8 @@ def test_init_sets_sbd_up(lab: NewMachines):
 def test_a_restart_of_the_daemons_and_a_second_set_up_leave_sbd_alone(lab: NewMachines):
     before = [pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2"), answer(lab, "node1", "history", "log")
     lab.shell("node2", "cluster", "sbd", "setup").ok()
-    assert answer(lab, "node1", "history", "log") == before[2]
+    *earlier, last = answer(lab, "node1", "history", "log")["rows"]
+    assert (earlier, last["what"]) == (before[2]["rows"], "cluster sbd setup")
     sh(lab, "node1", "systemctl restart hashelld")
     await_safe(lab)
     assert ([pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2")) == before[:2]
