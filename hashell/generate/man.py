@@ -250,8 +250,8 @@ _FILES: Final = (
 )
 _WRITING: Final = """
 Files are replaced atomically: if a command fails, the old file remains. A file keeps its mode and, if your permissions
-allow, its owner. For a symbolic link, the target is written. `/dev/stdout`, FIFOs and devices are written directly. In a
-shared directory such as `/tmp`, a link or FIFO that belongs to another user is refused.
+allow, its owner. For a symbolic link, the target is written. `/dev/stdout`, FIFOs and devices are written directly.
+In a shared directory such as `/tmp`, a link or FIFO that belongs to another user is refused.
 
 Keys, secrets, reports, drafts, shadows and installed programs always get a fixed mode, and are never written through a
 symbolic link.
