@@ -30,7 +30,7 @@ def shared_site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 def site(shared_site: Site) -> Site:
     """web runs on node1. An earlier move may have left it on node2, even if it was interrupted."""
     cluster = shared_site.cluster
-    if (cluster.folder / "runs-node2").exists():
+    if cluster.places("web", "node1") == ["node2"]:
         cluster["node1"].shell("resource", "move", "web", "node1").ok()
     return shared_site
 
