@@ -43,7 +43,8 @@ def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
             if may_leave_running(view.cib, old.node, has_watchdog=False):  # Its resources have run on.
                 kept = (replace(one, status=old.status) if one.node == old.node else one for one in view.nodes)
                 view = replace(view, nodes=tuple(kept))
-        return replace(view, has_quorum=view.has_quorum or _has_quorum(status, view))
+        quorate = whatif.quorum(view, is_there=True)
+        return quorate if _has_quorum(status, quorate) else view
 
     return (join,)
 

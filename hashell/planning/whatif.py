@@ -7,6 +7,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.maintenance import may_leave_running
+from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
@@ -102,7 +104,14 @@ def _expected(status: NodeStatus, what: Ended) -> int:
 
 
 def quorum(view: ClusterView, *, is_there: bool) -> ClusterView:
-    """The partition has quorum, or not."""
+    """The partition has quorum, or not. When it returns, the nodes that only wait for a DC join."""
+    if is_there and view.is_of_hashelld and not view.has_quorum:
+        if properties(view.cib).no_quorum in (NoQuorum.STOP, NoQuorum.SUICIDE):
+            # Their histories date from before they stopped their resources.
+            for one in view.nodes:
+                if one.pending and not may_leave_running(view.cib, one.node, has_watchdog=False):
+                    view = node_up(view, one.node)
+        view = all_joined(view)
     return msgspec.structs.replace(view, has_quorum=is_there)
 
 

@@ -90,7 +90,7 @@ def _after(view: ClusterView, request: wire.Request) -> ClusterView:
             is_last = all(one.online for one in view.nodes if one.node != request.node)
             return replace(whatif.node_down(view, request.node), has_quorum=view.has_quorum or is_last)
         case wire.ForceStart():
-            there = whatif.all_joined(view).nodes
+            there = whatif.quorum(view, is_there=True).nodes
             nodes = (one if one.online else NodeView(node=one.node, status=NodeStatus(node=one.node)) for one in there)
             return replace(view, nodes=tuple(nodes), has_quorum=True, may_start=True)
         case wire.FenceNode() | wire.Cleanup() | wire.SetAttribute():

@@ -184,6 +184,7 @@ CLUSTER = (
     rests("cluster stop --all", "maintenance on"),
     acts("cluster start n2", "cluster stop n2"),
     acts("cluster start n2 n3", "cluster stop n2", "cluster stop n3"),
+    acts("cluster start n3", "cluster stop n2", "cluster stop n3"),
     acts("cluster start --all", "cluster stop n2"),
     acts("cluster restart n2"),
     rests("cluster restart n2 n3"),
