@@ -1,7 +1,7 @@
 """What nodes lack for resources and fencing devices, which operations fail for that, and what to do.
 
-- Without a unit or an interface, the start fails and the next node is tried. If the `nic` of IPaddr2 is missing, no
-  other node is tried.
+- Without a unit or an interface, the start fails and the next node is tried. If the `nic` of IPaddr2 is missing,
+  Pacemaker tries no other node.
 - Without the agent or a secret of a resource, the node is skipped.
 - Without the agent or a secret of a device, or with half of the SBD disks missing, the node cannot fence with that
   device. This matters only if no remaining node can.
