@@ -100,6 +100,10 @@ class Recorder:
         words = [sys.executable, "-c", ANSWERS, str(self.node.socket), str(limit)]
         return json.loads(run_to_end(words, env=environment(self.root)).ok().out)
 
+    def hears(self, peer: str) -> bool:
+        """A peer that has left still counts as alive for a moment."""
+        return any(link["node"] == peer and link["presence"] == "alive" for link in self.answers()[1]["links"])
+
     def await_rest(self) -> None:
         wait_until(lambda: self.answers()[1]["phase"] == "idle", LIMIT_S, "the cluster is idle", 0.2)
 
@@ -131,7 +135,7 @@ class Recorder:
         self.cluster.await_online(*self.cluster.daemons)
         self.await_rest()
         self.shell("node", "fence", "node2")
-        wait_until(lambda: not second.is_running(), LIMIT_S, "node2 has left")
+        wait_until(lambda: not (second.is_running() or self.hears("node2")), LIMIT_S, "node2 has left")
         self.shell("node", "clearstate", "node2")
         if "far" in self.cluster.daemons:
             self.cluster["far"].end(signal.SIGTERM)
