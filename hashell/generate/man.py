@@ -196,9 +196,9 @@ With `--wait`, the exit code is 0 if the change has taken effect, 1 if it failed
 
 A command waits for the resources that it names, and for those that the cluster starts, stops or moves because of it.
 Another service that is failing or starting neither delays it nor changes its exit code. All commands wait for a
-fencing. A standby also waits for any action on its node. A stop, or a change that needs a joining node, waits for that
-node, or fails in maintenance mode. Afterwards, "The cluster did" lists what happened, with a warning for each
-failed action.
+fencing. A standby also waits for any action on its node. While a node is joining, a stop waits for it, and so does a
+change that needs it; in maintenance mode, they fail instead. Afterwards, "The cluster did" lists what happened, with a
+warning for each failed action.
 
 `crm_resource --wait`, `pcs status wait`, `history latest` and the procedures `cluster rolling`, `restart` and `restore`
 wait for the whole cluster, except for the retries of what was already failing.
