@@ -7,9 +7,11 @@ import json
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.cluster.backup.contents import read_backup
 from hashell.cluster.backup.layout import layout_of
+from hashell.language.format import format_object
 from hashell.language.lower import read_cib
 from hashelld.cib.properties import properties
 from tests.e2e.released.releases import RELEASES
@@ -39,4 +41,9 @@ def test_a_restore_has_every_node_the_votes_and_the_configuration_in_maintenance
     assert layout.nodes.keys() == {"node1", "node2", "far"}
     assert backup.electorate.votes == json.loads((folder / "killed/answers.json").read_text())["quorum"]["voters"]
     assert properties(layout.configuration).is_in_maintenance
-    assert layout.configuration.resources == read_cib((folder / "killed/configuration.crm").read_text())[0].resources
+    shown = read_cib((folder / "killed/configuration.crm").read_text())[0].resources
+    assert list(map(format_object, layout.configuration.resources)) == list(map(format_object, shown))
+    # The stored order of sections does not name one that was added later, such as an advised monitor.
+    assert [replace(one, layout=()) for one in layout.configuration.resources] == [
+        replace(one, layout=()) for one in shown
+    ]

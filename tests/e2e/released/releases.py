@@ -35,6 +35,7 @@ VERSIONS = {
     "85228f5c5e24a1e4080b3290b243dd3160ec54df": "0.3.0",
     "e511501a334b8f8cb7ecc40ed4ba910ffe0eda5f": "0.4.0",
     "c55188b09afd3f4a53393751e8901c79f0eefedb": "0.5.0",
+    "1a7d2c2a1c5678fd79bfe1a1e926c99ebe03fbd1": "0.6.0",
 }
 RELEASES = tuple(VERSIONS)
 """The released commits, oldest first. What they have stored must still open: see `tests/stored/`."""
